@@ -138,6 +138,7 @@ pub use mapping::PrefixMapping;
 pub use operations::bootstrap::{BootstrapError, BootstrapOptions};
 pub use operations::decommission::DecommissionError;
 pub use options::{DeadBases, DecommissionOptions, MissingBases, RebalanceOptions, Strategy};
+pub use placement::RulesInForce;
 pub use plan::{Change, Plan};
 pub use planner::RebalanceError;
 

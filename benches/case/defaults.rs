@@ -30,7 +30,7 @@ pub(super) const CASES: [Case; 10] = [
 ];
 
 fn stated(size: Size) -> Rules {
-    Rules::default().in_force(&fixture::cluster(size.services), Digits::MAX)
+    Rules::default().in_force(&fixture::cluster(size.services), Digits::MAX).to_rules()
 }
 
 fn bootstrap(size: Size, rules: Rules) -> Run {

@@ -6,7 +6,7 @@ use super::report::CheckReport;
 use super::spread::{CappedServices, Spread};
 use crate::cluster::{Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{Held, Shares};
+use crate::placement::{Held, RulesInForce, Shares};
 
 /// # Check
 impl PrefixMapping {
@@ -43,10 +43,31 @@ impl PrefixMapping {
         options: &CheckOptions,
         hold: &[String],
     ) -> CheckReport {
-        let fixed = Held::new(self, topology, hold, &[]);
-        let rules = fixed.rules_in_force(options.rules);
-        let shares = Shares::beside(&fixed, rules, options.tolerance);
-        let options = CheckOptions { rules, ..*options };
+        let held = Held::new(self, topology, hold, &[]);
+        self.check_beside(&held, held.rules_in_force(options.rules), options)
+    }
+
+    /// The check by the rules of a plan, which need not be the default ones of its result.
+    pub(crate) fn check_under(
+        &self,
+        topology: &Topology,
+        rules: RulesInForce,
+        tolerance: Tolerance,
+    ) -> CheckReport {
+        let options = CheckOptions::default().tolerance(tolerance);
+        self.check_beside(&Held::new(self, topology, &[], &[]), rules, &options)
+    }
+
+    /// `rules` replace those of the options.
+    fn check_beside(
+        &self,
+        held: &Held<'_>,
+        rules: RulesInForce,
+        options: &CheckOptions,
+    ) -> CheckReport {
+        let topology = held.topology;
+        let shares = Shares::beside(held, rules, options.tolerance);
+        let options = CheckOptions { rules: rules.to_rules(), ..*options };
         let findings = Inspection::new(self, topology, &options).run(shares.as_ref().ok());
         CheckReport::new(topology, rules, self.num_bases() as u64, shares, findings)
     }
@@ -80,7 +101,7 @@ impl PrefixMapping {
     ) -> Spread {
         let fixed = Held::new(self, topology, hold, &[]);
         let rules = fixed.rules_in_force(rules);
-        CappedServices::even(topology, rules, Shares::beside(&fixed, rules, Tolerance::ZERO).ok())
-            .spread(self)
+        let shares = Shares::beside(&fixed, rules, Tolerance::ZERO).ok();
+        CappedServices::even(topology, rules.to_rules(), shares).spread(self)
     }
 }

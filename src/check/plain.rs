@@ -236,7 +236,7 @@ impl PassLimits {
     pub(super) fn new(rules: Rules, tolerated: [Option<u32>; 4]) -> Self {
         let by_level = Level::ALL.map(|level| {
             let losses = tolerated[level.index()].unwrap_or(0);
-            rules.cap(level).min(cap_for_losses(rules, losses))
+            rules.stated_cap(level).min(cap_for_losses(rules, losses))
         });
         if by_level.contains(&0) {
             // No base is plain.

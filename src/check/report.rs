@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::{Findings, UnknownName};
 use super::load::{DomainLoad, ServiceLoad};
-use crate::cluster::{Level, Rules, ServiceIndex, Topology};
-use crate::placement::{Band, Shares, Unsatisfiable};
+use crate::cluster::{Level, ServiceIndex, Topology};
+use crate::placement::{Band, RulesInForce, Shares, Unsatisfiable};
 use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 
 /// The result of [`PrefixMapping::check`](crate::PrefixMapping::check).
@@ -92,7 +92,7 @@ use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
 /// ```
 #[derive(Clone, PartialEq, Eq)]
 pub struct CheckReport {
-    rules: Rules,
+    rules: RulesInForce,
     /// The number of bases, with the missing ones.
     pub(super) bases: u64,
     breaches: Breaches,
@@ -117,7 +117,7 @@ impl fmt::Debug for CheckReport {
 impl CheckReport {
     pub(super) fn new(
         topology: &Topology,
-        rules: Rules,
+        rules: RulesInForce,
         bases: u64,
         shares: Result<Shares, Unsatisfiable>,
         findings: Findings,
@@ -150,7 +150,7 @@ impl CheckReport {
         }
     }
 
-    /// The rules that were [in force](Rules::in_force): those of the options, with the default caps.
+    /// The rules that were in force: those of the options, with the default caps.
     ///
     /// # Examples
     ///
@@ -164,7 +164,7 @@ impl CheckReport {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
-    pub const fn rules(&self) -> Rules {
+    pub const fn rules(&self) -> RulesInForce {
         self.rules
     }
 

@@ -2,17 +2,17 @@
 
 use super::CheckOptions;
 use super::inspection::Inspection;
-use crate::cluster::{Rules, Tolerance};
-use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
+use crate::cluster::Tolerance;
+use crate::placement::{Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 
 impl Shares {
-    /// The shares of a check in which some services count with their loads. The rules are those in force.
+    /// The shares of a check in which some services count with their loads.
     pub(super) fn beside(
         held: &Held<'_>,
-        rules: Rules,
+        rules: RulesInForce,
         tolerance: Tolerance,
     ) -> Result<Self, Unsatisfiable> {
-        let plain = Self::new(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
+        let plain = Self::under(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
         Ok(plain.choose(held, rules, None))
     }
 
@@ -20,7 +20,12 @@ impl Shares {
     ///
     /// A hold alone must cause no moves. So a mapping keeps the first kind for which it is valid and
     /// balanced. Any other mapping has to change anyway, and gets the safest kind.
-    pub(crate) fn choose(self, held: &Held<'_>, rules: Rules, stored: Option<ShareKind>) -> Self {
+    pub(crate) fn choose(
+        self,
+        held: &Held<'_>,
+        rules: RulesInForce,
+        stored: Option<ShareKind>,
+    ) -> Self {
         let applies = |shares: &Self| match stored {
             Some(kind) => shares.kind() == kind,
             None => is_valid_and_balanced(held, rules, shares),
@@ -29,8 +34,8 @@ impl Shares {
         if held.is_empty() || applies(&self) {
             return self;
         }
-        let by_loads = held.shares(&self, rules);
-        let capped = held.capped_shares(&self, rules);
+        let by_loads = held.shares(&self, rules, ShareKind::Held);
+        let capped = held.shares(&self, rules, ShareKind::HeldAndCapped);
         // A bootstrap beside a put lock is balanced by the loads alone.
         if capped.services() == by_loads.services() || applies(&by_loads) {
             return by_loads;
@@ -41,10 +46,10 @@ impl Shares {
 
 /// Balance is not enough to keep a kind of shares. A repair could leave the bands, and the next plan
 /// would then have other shares, and further moves.
-fn is_valid_and_balanced(held: &Held<'_>, rules: Rules, shares: &Shares) -> bool {
+fn is_valid_and_balanced(held: &Held<'_>, rules: RulesInForce, shares: &Shares) -> bool {
     if !held.is_balanced(shares) {
         return false;
     }
-    let options = CheckOptions::new(rules).examples(0);
+    let options = CheckOptions::new(rules.to_rules()).examples(0);
     Inspection::new(held.mapping, held.topology, &options).run(Some(shares)).breaches.is_empty()
 }

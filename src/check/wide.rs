@@ -52,7 +52,7 @@ impl WideBases {
         Self {
             replicas: rules.replicas().into(),
             spare: (rules.replicas() - rules.quorum()).into(),
-            caps: Level::ALL.map(|level| rules.cap(level).into()),
+            caps: Level::ALL.map(|level| rules.stated_cap(level).into()),
             domains: services.iter().map(domains_if_available).collect(),
             sizes: vec![0; topology.services().len()],
         }

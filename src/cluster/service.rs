@@ -74,7 +74,7 @@ pub struct Service {
     max_load: Option<NonZeroU32>,
     /// The score before the service was drained. A drained service equals one with score 0.
     #[serde(default, skip_serializing_if = "Uncompared::is_none")]
-    listed_score: Uncompared<Option<NonZeroU32>>,
+    listed_score: Uncompared<Option<u32>>,
     /// The slots in the list of services, separated by commas.
     #[serde(skip)]
     slots: Uncompared<Option<Arc<str>>>,
@@ -189,11 +189,11 @@ impl Service {
         self
     }
 
-    /// The same service with score 0. It remembers a score above 0 for reports.
+    /// The same service with score 0. It remembers its score.
     pub(crate) fn drained(self) -> Self {
-        let current_score = u32::try_from(self.score).ok().and_then(NonZeroU32::new);
+        let current_score = u32::try_from(self.score).unwrap_or(0);
         // A second drain must not forget the score from before the first.
-        let listed_score = self.listed_score.0.or(current_score);
+        let listed_score = self.listed_score.0.or(Some(current_score));
         Self { score: 0, listed_score: Uncompared(listed_score), ..self }
     }
 
@@ -210,9 +210,19 @@ impl Service {
         self.slots.0.iter().flat_map(|slots| slots.split(',')).map(str::trim)
     }
 
-    /// The score of a drained service before it was drained.
+    /// The score of a drained service before it was drained, if that was above 0.
     pub(crate) fn listed_score(&self) -> Option<i64> {
-        self.listed_score.0.map(|score| score.get().into())
+        self.listed_score.0.filter(|&score| score > 0).map(i64::from)
+    }
+
+    /// Whether the service is down or has the score 0, although nobody has drained it.
+    pub(crate) const fn is_unready(&self) -> bool {
+        !self.is_available() && self.listed_score.0.is_none()
+    }
+
+    /// The same service if it is up, and has a score.
+    pub(crate) fn ready(self) -> Self {
+        self.with_up(true).with_score(Self::DEFAULT_SCORE)
     }
 
     /// Sets whether the service is up.

@@ -7,7 +7,6 @@
 //!
 //! A limit on moves replaces only step 3.
 
-use crate::check::CheckOptions;
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
@@ -99,8 +98,7 @@ impl Task<'_> {
         }
 
         let after = self.mapping.apply(plan).expect("the plan is for this mapping");
-        let check_options = CheckOptions::new(options.rules).tolerance(options.tolerance);
-        let report = after.check(&self.topology, &check_options);
+        let report = after.check_under(&self.topology, self.rules, options.tolerance);
         if report.is_clean() {
             return None;
         }

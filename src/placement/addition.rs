@@ -60,7 +60,7 @@ impl Addition {
     /// The fewest new domains of a level that can hold some replicas of a base, within a domain.
     fn smallest(replicas: u64, level: Level, domain: Option<&str>, rules: Rules) -> Self {
         let services = usize::try_from(replicas).unwrap_or(usize::MAX);
-        let count = services.div_ceil(rules.cap(level).into());
+        let count = services.div_ceil(rules.stated_cap(level).into());
         Self { count, level, services, domain: domain.and_then(real_name), planned: Vec::new() }
     }
 }

@@ -1,7 +1,8 @@
 //! Default caps: the replicas of a base are as far apart as the cluster allows.
 //!
 //! Caps *fit* if all replicas have room under them. A free service has room for every base, or for
-//! its maximum load. A [fixed](Fixed) service has room for its load.
+//! its maximum load. A [fixed](Fixed) service has room for its load. In the *bare* cluster, each
+//! free service has room for every base, and so has each fixed one with replicas.
 //!
 //! A looser cap fits if a tighter one does, so each cap is found by bisection:
 //!
@@ -15,58 +16,53 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::room::Room;
 use crate::cluster::{Digits, Level, Rules, ServiceIndex, Topology};
 
+/// Rules that state every cap.
+pub(super) struct DefaultCaps {
+    pub(super) bare: Rules,
+    pub(super) within_limits: Rules,
+}
+
+/// Gives each level without a stated cap its default.
+pub(super) fn default_caps(
+    rules: Rules,
+    topology: &Topology,
+    digits: Digits,
+    fixed: &Fixed,
+) -> DefaultCaps {
+    let rules = rules.with_following_caps(topology);
+    if !rules.has_default_caps() {
+        return DefaultCaps { bare: rules, within_limits: rules };
+    }
+    let bases = digits.count() as u64;
+    let listed = (bases * u64::from(rules.replicas())).saturating_sub(fixed.unlisted);
+    let space = Space::new(topology, bases, |service| fixed.room(topology, service, bases));
+    let within_limits =
+        rules.tightest(|rules| space.room(rules) >= listed && fixed.leaves_room(topology, rules));
+    if fixed.loads.is_empty() && fixed.rows.is_empty() && !topology.has_max_loads() {
+        return DefaultCaps { bare: within_limits, within_limits };
+    }
+    let space = Space::new(topology, bases, |service| fixed.bare_room(topology, service, bases));
+    DefaultCaps { bare: rules.tightest(|rules| space.room(rules) >= listed), within_limits }
+}
+
 impl Rules {
-    /// The rules that the operations apply to a cluster: each of the levels site, rack and host has
-    /// its stated cap, or else its *default cap*. The result states them all.
-    ///
-    /// Of the caps under which all replicas fit, the default caps guarantee the most survived
-    /// losses: of sites first, then of racks, then of hosts. Among these, hosts get the smallest
-    /// cap, then racks, then sites. With three replicas, a level with three or more domains gets the
-    /// cap 1, one with two gets 2, and one with a single domain gets 3, which means none.
-    ///
-    /// Only available services count, within their maximum loads. If no caps fit, the levels get none.
-    ///
-    /// This method knows no mapping. In a plan and a check, held and put-locked services count with
-    /// their loads, and in a decommission also those that are down and don't leave.
-    /// [`Plan::goal`](crate::Plan::goal) and [`CheckReport::rules`](crate::CheckReport::rules) have
-    /// the rules that were in force.
-    ///
-    /// # Examples
-    ///
-    /// One site has three racks. Without one of them, a rack needs two replicas of a base:
-    ///
-    /// ```
-    #[doc = crate::util::example!(racks)]
-    ///
-    /// let rules = Rules::new(3)?;
-    /// let caps = |cluster| Level::ALL.map(|level| rules.in_force(cluster, Digits::MAX).cap(level));
-    /// assert_eq!(caps(&cluster), [3, 1, 1, 1]);
-    /// assert_eq!(caps(&cluster.with_down_named(["rack3"])?), [3, 2, 1, 1]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub fn in_force(self, topology: &Topology, digits: Digits) -> Self {
-        self.in_force_beside(topology, digits, &Fixed::default())
-    }
-
-    /// The same beside services that get no replicas.
-    pub(crate) fn in_force_beside(
-        self,
-        topology: &Topology,
-        digits: Digits,
-        fixed: &Fixed,
-    ) -> Self {
-        if !self.has_default_caps() {
-            return self;
-        }
-        let bases = digits.count() as u64;
-        let listed = (bases * u64::from(self.replicas())).saturating_sub(fixed.unlisted);
-        let space = Space::new(topology, bases, fixed);
-        self.tightest(|rules| space.room(rules) >= listed && fixed.leaves_room(topology, rules))
-    }
-
     pub(crate) fn has_default_caps(self) -> bool {
         Self::CAPPED_LEVELS.into_iter().any(|level| self.get_at_most(level).is_none())
+    }
+
+    /// A level that has the same domains as the level above it takes a cap that is stated there.
+    /// Its own default would undo a looser one.
+    fn with_following_caps(mut self, topology: &Topology) -> Self {
+        for (above, level) in [(Level::Site, Level::Rack), (Level::Rack, Level::Host)] {
+            let divides_nothing = topology.domains(level).len() == topology.domains(above).len();
+            if divides_nothing
+                && self.get_at_most(level).is_none()
+                && let Some(cap) = self.get_at_most(above)
+            {
+                self = self.with_cap(level, cap);
+            }
+        }
+        self
     }
 
     /// Gives the levels without a stated cap theirs, by the two steps at the top of this file.
@@ -115,6 +111,23 @@ pub(crate) struct Fixed {
 }
 
 impl Fixed {
+    /// The number of replicas that a service can hold.
+    fn room(&self, topology: &Topology, index: ServiceIndex, bases: u64) -> u64 {
+        let service = topology.at(index);
+        match (self.loads.get(&index).copied(), service.is_available()) {
+            // The plain shares, which a plan begins with, keep every maximum load.
+            (Some(load), true) => load.min(service.limit(bases)),
+            (Some(load), false) => load,
+            (None, true) => service.limit(bases),
+            (None, false) => 0,
+        }
+    }
+
+    /// The same in the bare cluster. An empty fixed service spreads no base, as if it were drained.
+    fn bare_room(&self, topology: &Topology, index: ServiceIndex, bases: u64) -> u64 {
+        if self.room(topology, index, bases) > 0 { bases } else { 0 }
+    }
+
     /// Whether the free services have room for the other replicas of each row.
     fn leaves_room(&self, topology: &Topology, rules: Rules) -> bool {
         if self.rows.is_empty() {
@@ -156,17 +169,8 @@ struct Space<'a> {
 }
 
 impl<'a> Space<'a> {
-    fn new(topology: &'a Topology, bases: u64, fixed: &Fixed) -> Self {
-        let of_service = |&index: &ServiceIndex| {
-            let service = topology.at(index);
-            match (fixed.loads.get(&index).copied(), service.is_available()) {
-                // The plain shares, which a plan begins with, keep every maximum load.
-                (Some(load), true) => load.min(service.limit(bases)),
-                (Some(load), false) => load,
-                (None, true) => service.limit(bases),
-                (None, false) => 0,
-            }
-        };
+    fn new(topology: &'a Topology, bases: u64, room: impl Fn(ServiceIndex) -> u64) -> Self {
+        let of_service = |&index: &ServiceIndex| room(index);
         let of_volume = |volume| bases.min(topology.members(volume).iter().map(of_service).sum());
         let volumes = topology.domains(Level::Volume);
         let of_host = |host| volumes[topology.parts(host)].iter().map(of_volume).sum();

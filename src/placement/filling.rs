@@ -39,6 +39,12 @@
 //! gets further ones only above the fill level `h`. So it holds `min(w, h + room) - min(w, h)` of the
 //! amount, which is a stop and a negative stop.
 //!
+//! # Least loads
+//!
+//! [Preferred caps](super::preferred_caps) can give a domain a least load. Its leaves then begin at the
+//! fill level at which they hold this load. The load is a stop at the fill level 0 without a weight, and
+//! the beginning is a negative stop. Like a full domain, such a domain holds a whole number.
+//!
 //! # Why this is the fair share
 //!
 //! The caps are those of a laminar family. So the maximum load of a set of leaves is the rank
@@ -143,6 +149,10 @@ impl Fraction {
         if self.cmp(other).is_le() { self } else { other }
     }
 
+    fn max(self, other: Self) -> Self {
+        if self.cmp(other).is_ge() { self } else { other }
+    }
+
     /// The part that is above a whole number.
     const fn above(self, whole: u64) -> Self {
         Self { numerator: self.numerator.saturating_sub(whole * self.denominator), ..self }
@@ -173,6 +183,16 @@ impl Stop {
     /// The stop of leaves that are full with this load.
     const fn new(fill_level: Fraction, weight: u64, load: u64) -> Self {
         Self { fill_level, weight: weight.cast_signed(), load: load.cast_signed() }
+    }
+
+    /// The stop for a load that a domain holds at any fill level.
+    const fn constant(load: u64) -> Self {
+        Self::new(Fraction::whole(0), 0, load)
+    }
+
+    /// The stop at which the same leaves start rising.
+    const fn negative(self) -> Self {
+        Self { weight: -self.weight, load: -self.load, ..self }
     }
 }
 
@@ -211,7 +231,7 @@ impl Size {
 
 /// A filling of a tree of domains, first from the cluster down to the units, then from each unit
 /// down to its services. The two runs have no level above the leaves in common, so they can share
-/// `full_at`.
+/// `full_at` and `begins_at`.
 struct Filling<'a> {
     topology: &'a Topology,
     bases: u64,
@@ -220,6 +240,8 @@ struct Filling<'a> {
     /// The fill level at which each domain above the leaves is full; `None` if it never is. Empty
     /// for a level without full domains.
     full_at: [Vec<Option<Fraction>>; 4],
+    /// The fill level at which each domain holds its least load, in the same form.
+    begins_at: [Vec<Option<Fraction>>; 4],
     /// A stack of lists: the stops of the current domain, after those of the domains before it. A
     /// list is given by the index at which it starts.
     stops: Vec<Stop>,
@@ -228,8 +250,9 @@ struct Filling<'a> {
 impl<'a> Filling<'a> {
     fn new(topology: &'a Topology, digits: Digits, room: &'a Room, leaves: Leaves) -> Self {
         let full_at = [const { Vec::new() }; 4];
+        let begins_at = [const { Vec::new() }; 4];
         let bases = digits.count() as u64;
-        Self { topology, bases, room, leaves, full_at, stops: Vec::new() }
+        Self { topology, bases, room, leaves, full_at, begins_at, stops: Vec::new() }
     }
 
     /// Divides an amount among the leaves in some domains of a level, by the three steps at the top
@@ -257,6 +280,7 @@ impl<'a> Filling<'a> {
         let places = unit.members();
         let services = self.room.available(places.clone());
         let has_no_limits = self.are_alike(services)
+            && !self.room.has_least_loads()
             && self.room.sum_of_parts(self.topology, unit) == u64::from(services.room);
 
         if has_no_limits {
@@ -293,11 +317,14 @@ impl<'a> Filling<'a> {
         if room == 0 {
             return;
         }
+        let least = self.room.least(level, index);
         if self.leaves == Leaves::Domains(level) {
             let held = self.room.held(level, index);
-            if held > 0 {
-                let fill_level = Fraction::whole(held);
-                let start = Stop { fill_level, weight: -1, load: -held.cast_signed() };
+            if least > 0 {
+                self.add_stop(Stop::constant(least), siblings_start);
+            }
+            if held + least > 0 {
+                let start = Stop::new(Fraction::whole(held + least), 1, held + least).negative();
                 self.add_stop(start, siblings_start);
             }
             self.add_stop(Stop::new(Fraction::whole(held + room), 1, held + room), siblings_start);
@@ -322,12 +349,27 @@ impl<'a> Filling<'a> {
             self.add_stop(filled.rising, start);
         }
 
+        if least > 0 {
+            self.begin_with(least, level, index, start);
+        }
+
         // Equal siblings are the usual case. Merging their stops keeps the list short.
         if start > siblings_start && self.stops.len() == start + 1 {
             let only_stop = self.stops[start];
             self.stops.truncate(start);
             self.add_stop(only_stop, siblings_start);
         }
+    }
+
+    /// Lets a domain hold its least load from the fill level 0 on. Its stops begin at `start`.
+    fn begin_with(&mut self, least: u64, level: Level, domain: usize, start: usize) {
+        // Without a leaf that rises, the parts hold this load by their own least loads.
+        let Some(filled) = self.fill(start, Fraction::whole(least)) else { return };
+        let begins_at = &mut self.begins_at[level.index()];
+        begins_at.resize(self.topology.domains(level).len(), None);
+        begins_at[domain] = Some(filled.rising.fill_level);
+        let beginning = [Stop::constant(least), filled.rising.negative()];
+        self.stops.splice(start..filled.first_rising, beginning);
     }
 
     fn set_full_at(&mut self, level: Level, domain: usize, fill_level: Fraction) {
@@ -433,14 +475,18 @@ impl<'a> Filling<'a> {
             if self.leaves == Leaves::Domains(level) {
                 // A unit has the weight 1, so its load is its fill level.
                 let held = self.room.held(level, index);
-                set_load(index, limited(Fraction::whole(held + room)).above(held));
+                let least = Fraction::whole(held + self.room.least(level, index));
+                set_load(index, limited(Fraction::whole(held + room)).max(least).above(held));
                 continue;
             }
 
-            let fill_level = match self.full_at[level.index()].get(index) {
+            let mut fill_level = match self.full_at[level.index()].get(index) {
                 Some(&Some(full_at)) => Some(limited(full_at)),
                 _ => outer_fill_level,
             };
+            if let Some(&Some(begins_at)) = self.begins_at[level.index()].get(index) {
+                fill_level = fill_level.map(|fill_level| fill_level.max(begins_at));
+            }
             let domain = &self.topology.domains(level)[index];
             match level.finer() {
                 Some(finer) => {

@@ -2,17 +2,18 @@
 //!
 //! A held service that is fuller or emptier than its plain share shifts load between domains. This
 //! can give a site two replicas of some bases, which stay there when the hold ends. So the even caps
-//! of the cluster without the hold [limit the shares](Held::capped_shares).
+//! of the cluster without the hold are [preferred](super::preferred_caps), wherever they fit.
+
+use std::collections::BTreeSet;
 
 use super::default_caps::Fixed;
 use super::filling::fair_shares;
+use super::in_force::RulesInForce;
+use super::preferred_caps::Supply;
 use super::room::Room;
 use super::share::{HeldShares, ShareKind, Shares, sum_by_domain};
 use crate::cluster::{Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-
-/// Further caps, by level and domain. A level without caps is empty.
-type EvenCaps = [Vec<u16>; 4];
 
 /// The held services of a cluster, and the loads of a mapping.
 #[derive(Debug)]
@@ -47,17 +48,43 @@ impl<'a> Held<'a> {
         held.services.sort_unstable();
         held.services.dedup();
 
-        held.loads.resize(topology.services().len(), 0);
-        let (mapping, places) = mapping.located(topology);
+        held.count_loads(names);
+        held
+    }
+
+    /// Also holds the available services that are above their maximum loads and don't leave. A decommission
+    /// doesn't relieve them, so the room that their domains have is that of their loads.
+    pub(crate) fn with_overloaded(mut self, leaving: &[String]) -> Self {
+        if self.loads.is_empty() {
+            self.count_loads(&[]);
+        }
+        let topology = self.topology;
+        let leaving: BTreeSet<_> = leaving.iter().flat_map(|name| topology.select(name)).collect();
+        let is_overloaded = |&index: &ServiceIndex| {
+            let load = self.available_load(index);
+            load > topology.at(index).limit(load) && !leaving.contains(&index)
+        };
+        let overloaded: Vec<_> =
+            topology.by_location().iter().copied().filter(is_overloaded).collect();
+        self.services.extend(overloaded);
+        self.services.sort_unstable();
+        self.services.dedup();
+        self
+    }
+
+    /// Counts the loads of all services, and of the held `names` that the topology lacks.
+    fn count_loads(&mut self, names: &[String]) {
+        let topology = self.topology;
+        self.loads.resize(topology.services().len(), 0);
+        let (mapping, places) = self.mapping.located(topology);
         let loads = mapping.name_loads(mapping.names().map(|_| false)).loads;
         for ((name, load), place) in mapping.names().zip(loads).zip(places) {
             match topology.index_at(place) {
-                Some(service) => held.loads[service.index()] = load.into(),
-                None if names.iter().any(|held| held == name) => held.unknown += u64::from(load),
+                Some(service) => self.loads[service.index()] = load.into(),
+                None if names.iter().any(|held| held == name) => self.unknown += u64::from(load),
                 None => {}
             }
         }
-        held
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
@@ -65,10 +92,10 @@ impl<'a> Held<'a> {
     }
 
     /// [`Rules::in_force`], if these services count with their loads.
-    pub(crate) fn rules_in_force(&self, rules: Rules) -> Rules {
+    pub(crate) fn rules_in_force(&self, rules: Rules) -> RulesInForce {
         let loads = self.services.iter().map(|&service| (service, self.load(service))).collect();
         let fixed = Fixed { loads, unlisted: self.unknown, ..Fixed::default() };
-        rules.in_force_beside(self.topology, self.mapping.digits(), &fixed)
+        RulesInForce::new(rules, self.topology, self.mapping.digits(), &fixed)
     }
 
     /// Whether the loads of all services and domains are in their bands.
@@ -87,47 +114,38 @@ impl<'a> Held<'a> {
     }
 
     /// The shares if the held services count with their loads.
-    pub(crate) fn shares(&self, plain: &Shares, rules: Rules) -> Shares {
+    pub(crate) fn shares(&self, plain: &Shares, rules: RulesInForce, kind: ShareKind) -> Shares {
         let free = self.topology.drained(&self.services);
-        let room = self.room(&free, rules, &EvenCaps::default());
-        self.divide(plain, rules, &free, &room, ShareKind::Held)
-    }
+        let held = Level::ALL.map(|level| self.loads_by_domain(level));
+        let room = Room::with_holds(&free, rules.to_rules(), self.bases(), held);
+        // What the free services lack room for is no error: the planner says which bases it affects.
+        let replicas = self.rest(plain, rules.to_rules()).min(room.total());
+        let supply = Supply { topology: &free, bases: self.bases(), replicas };
+        let mut room = room.preferring_bare_caps(supply, rules);
 
-    /// The same within the even caps of the cluster without the hold.
-    pub(crate) fn capped_shares(&self, plain: &Shares, rules: Rules) -> Shares {
-        let free = self.topology.drained(&self.services);
-        let mut even_caps = EvenCaps::default();
-        let mut room = self.room(&free, rules, &even_caps);
-        let needed = self.rest(plain, rules).min(room.total());
-
-        if let Some(unheld) = self.shares_after_hold(rules) {
+        if kind == ShareKind::HeldAndCapped
+            && let Some(unheld) = self.shares_after_hold(rules)
+        {
             // A level keeps its caps if the replicas still fit. The likeliest loss comes first.
             for level in [Level::Host, Level::Rack, Level::Site] {
-                even_caps[level.index()] = unheld.even_caps(level, rules);
-                let smaller = self.room(&free, rules, &even_caps);
-                if smaller.total() >= needed {
-                    room = smaller;
-                } else {
-                    even_caps[level.index()].clear();
+                let even_caps = unheld.even_caps(level, rules.to_rules());
+                let narrowed = room.preferring(supply, level, &even_caps);
+                if !narrowed.is_exceeded {
+                    room = narrowed.room;
                 }
             }
         }
-        self.divide(plain, rules, &free, &room, ShareKind::HeldAndCapped)
+        let services = fair_shares(&free, self.mapping.digits(), rules.to_rules(), &room, replicas);
+        self.with_held_loads(plain, rules.to_rules(), services, kind)
     }
 
     /// The plain shares once all held replicas are available again. Without these services, their
     /// domain could get an even cap that leaves its other services nothing.
-    fn shares_after_hold(&self, rules: Rules) -> Option<Shares> {
+    fn shares_after_hold(&self, rules: RulesInForce) -> Option<Shares> {
         let mut away = self.services.clone();
         away.retain(|&service| self.load(service) > self.available_load(service));
-        let restore = |service: Service| service.with_up(true).with_score(Service::DEFAULT_SCORE);
-        Shares::new(&self.topology.with_each(&away, restore), self.mapping.digits(), rules).ok()
-    }
-
-    /// The room of the services of `free`, the topology in which the held services are unavailable.
-    fn room(&self, free: &Topology, rules: Rules, even_caps: &EvenCaps) -> Room {
-        let held = Level::ALL.map(|level| self.loads_by_domain(level));
-        Room::with_holds(free, rules, self.bases(), held, even_caps)
+        Shares::under(&self.topology.with_each(&away, Service::ready), self.mapping.digits(), rules)
+            .ok()
     }
 
     /// The number of replicas that the free services have to share.
@@ -138,18 +156,14 @@ impl<'a> Held<'a> {
         (self.bases() * u64::from(rules.replicas())).saturating_sub(present + absent)
     }
 
-    /// Divides the rest among the free services, and gives each held service its load.
-    fn divide(
+    /// Adds the loads of the held services to the shares of the free `services`.
+    fn with_held_loads(
         &self,
         plain: &Shares,
         rules: Rules,
-        free: &Topology,
-        room: &Room,
+        mut services: Vec<Ratio>,
         kind: ShareKind,
     ) -> Shares {
-        // What the free services lack room for is no error: the planner says which bases it affects.
-        let rest = self.rest(plain, rules).min(room.total());
-        let mut services = fair_shares(free, self.mapping.digits(), rules, room, rest);
         let mut with_absent = services.clone();
         for &service in &self.services {
             services[service.index()] = Ratio::whole(self.available_load(service));

@@ -6,6 +6,8 @@ mod caps;
 mod default_caps;
 mod filling;
 mod held;
+mod in_force;
+mod preferred_caps;
 mod remedy;
 pub(crate) mod room;
 mod share;
@@ -13,6 +15,7 @@ mod traffic;
 
 pub use addition::Addition;
 pub use band::Band;
+pub use in_force::RulesInForce;
 pub use remedy::Remedy;
 pub use room::{FullDomain, Unsatisfiable};
 pub use share::Shares;

@@ -9,7 +9,7 @@
 
 use std::error::Error;
 use std::fmt;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use serde::{Deserialize, Serialize};
 
@@ -20,9 +20,13 @@ use crate::util::{Shown, first_few, padded, plural};
 pub(crate) const UNNAMED: &str = "-";
 
 /// The maximum number of replicas that each domain can hold.
+#[derive(Clone)]
 pub(crate) struct Room {
     /// By level and domain.
     domains: [Vec<u64>; 4],
+    /// The replicas that each domain has to take, so that others keep their
+    /// [preferred caps](super::preferred_caps). Empty for a level without such domains.
+    least: [Vec<u64>; 4],
     /// Prefix sums: entry `i` has the totals of the available services before place `i`.
     totals_before: Vec<Totals>,
     /// The held replicas, by level and domain. Empty if there are none.
@@ -48,26 +52,25 @@ impl Room {
 
     /// The room for the replicas of several bases together.
     pub(crate) fn for_bases(topology: &Topology, rules: Rules, bases: u64) -> Self {
-        Self::with_holds(topology, rules, bases, Default::default(), &Default::default())
+        Self::with_holds(topology, rules, bases, Default::default())
     }
 
     /// The room that is left beside the `held` replicas of each domain. Their services must be
-    /// unavailable. `even_caps` has further caps for the domains of some levels.
+    /// unavailable.
     pub(crate) fn with_holds(
         topology: &Topology,
         rules: Rules,
         bases: u64,
         held: [Vec<u64>; 4],
-        even_caps: &[Vec<u16>; 4],
     ) -> Self {
         let totals_before = prefix_sums(topology, bases);
-        let mut room = Self { domains: [const { Vec::new() }; 4], totals_before, held };
+        let mut room =
+            Self { domains: Default::default(), least: Default::default(), totals_before, held };
         // Finest first, since the room of a domain depends on its parts.
         for level in Level::ALL.into_iter().rev() {
             let cap_of = topology.caps(rules, level);
             let room_of = |(index, domain)| {
-                let even_cap = even_caps[level.index()].get(index).copied().unwrap_or(u16::MAX);
-                let allowed = bases * u64::from(cap_of(index).min(even_cap));
+                let allowed = bases * u64::from(cap_of(index));
                 allowed
                     .saturating_sub(room.held(level, index))
                     .min(room.sum_of_parts(topology, domain))
@@ -81,6 +84,27 @@ impl Room {
     /// The room of a domain.
     pub(crate) fn of(&self, level: Level, domain: usize) -> u64 {
         self.domains[level.index()][domain]
+    }
+
+    /// The replicas that a domain has to take. They are part of its room.
+    pub(super) fn least(&self, level: Level, domain: usize) -> u64 {
+        self.least[level.index()].get(domain).copied().unwrap_or(0)
+    }
+
+    /// Whether some domain has to take replicas.
+    pub(super) fn has_least_loads(&self) -> bool {
+        self.least.iter().any(|loads| !loads.is_empty())
+    }
+
+    /// Sets the replicas that a domain has to take, and its room.
+    pub(super) fn set_bounds(&mut self, level: Level, domain: usize, bounds: RangeInclusive<u64>) {
+        let rooms = &mut self.domains[level.index()];
+        rooms[domain] = *bounds.end();
+        if *bounds.start() > 0 {
+            let least = &mut self.least[level.index()];
+            least.resize(rooms.len(), 0);
+            least[domain] = *bounds.start();
+        }
     }
 
     /// The held replicas of a domain. They are not part of its room.
@@ -266,7 +290,7 @@ impl Unsatisfiable {
 
     /// Describes the domains of a level that have the cap of the rules, if there are any.
     fn describe_level(&self, level: Level) -> Option<String> {
-        let cap = self.rules.cap(level);
+        let cap = self.rules.stated_cap(level);
         let domains =
             self.domains.iter().filter(|domain| domain.level == level && domain.cap == cap);
         let how_many = match domains.clone().count() {
@@ -281,7 +305,7 @@ impl Unsatisfiable {
 
     /// Describes the domains with a cap of their own, if there are any.
     fn describe_named(&self) -> Option<String> {
-        let has_named_cap = |domain: &&FullDomain| domain.cap < self.rules.cap(domain.level);
+        let has_named_cap = |domain: &&FullDomain| domain.cap < self.rules.stated_cap(domain.level);
         let named: Vec<_> = self.domains.iter().filter(has_named_cap).collect();
         if named.is_empty() {
             return None;
@@ -293,7 +317,7 @@ impl Unsatisfiable {
 impl Rules {
     /// Describes the rule that sets the cap of a level.
     pub(crate) fn describe_cap(self, level: Level) -> String {
-        let cap = self.cap(level);
+        let cap = self.stated_cap(level);
         let rule = CapRule::ALL.into_iter().find(|&rule| self.cap_of(rule, level) == Some(cap));
         match rule {
             Some(CapRule::MinDist) => format!("min_dist {}", self.get_min_dist()),

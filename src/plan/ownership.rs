@@ -290,7 +290,7 @@ impl<'a> Domains<'a> {
         let planned = self.topology.caps(rules, level)(domain);
         let Some(given_caps) = self.given_caps else {
             // The rack and the site of a host are unknown, but their caps limit the host too.
-            return planned.min(rules.cap(Level::Rack)).min(rules.cap(Level::Site));
+            return planned.min(rules.stated_cap(Level::Rack)).min(rules.stated_cap(Level::Site));
         };
         let given = given_caps.get(self.topology.domains(level)[domain].name());
         given.map_or(planned, |given| given.get().min(planned))

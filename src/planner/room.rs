@@ -380,7 +380,7 @@ mod tests {
                 };
                 let fits = Level::ALL.into_iter().all(|level| {
                     let near = |other: &&Place| location(**other).shares(&location(place), level);
-                    held.iter().filter(near).count() < usize::from(rules.cap(level))
+                    held.iter().filter(near).count() < usize::from(rules.stated_cap(level))
                 });
                 prop_assert_eq!(full_domains.allows(place), fits, "{:?}", place);
                 prop_assert_eq!(caps.allows(&held.iter().copied(), place), fits);

@@ -4,6 +4,7 @@
 //! rules allow, which is then ranked again. A caller's own strategy gets a list of all allowed
 //! services, which takes `O(services * replicas)` for each replica.
 
+use super::caps::Caps;
 use super::room::FullDomains;
 use super::survey::{Broken, Survey};
 use super::task::Task;
@@ -106,7 +107,8 @@ impl<'a> Freed<'a> {
         self.staying
     }
 
-    /// The services that the rules allow, ascending by address. There is at least one.
+    /// The services that the rules allow, ascending by address. There is at least one. If some keep the
+    /// [bare caps](crate::RulesInForce::bare_cap), only these are candidates.
     #[must_use]
     pub const fn candidates(&self) -> &'a [Candidate<'a>] {
         self.candidates
@@ -155,14 +157,16 @@ impl<'a> Replacement<'a> {
         ranking.retain(|rank| self.has_room(self.places[rank.index]));
         ranking.sort_unstable();
 
-        let caps = &self.task.caps;
+        let task = self.task;
         let mut full_domains = FullDomains::default();
         for Broken { base, need, .. } in std::mem::take(&mut self.survey.broken) {
             let base = base as usize;
             for _ in 0..need {
-                self.survey.bases.find_full_domains(base, Place::NONE, caps, &mut full_domains);
-                let is_allowed = |rank: &Rank| full_domains.allows(self.places[rank.index]);
-                let Some(position) = ranking.iter().position(is_allowed) else {
+                let first_within = |caps| {
+                    self.survey.bases.find_full_domains(base, Place::NONE, caps, &mut full_domains);
+                    ranking.iter().position(|rank| full_domains.allows(self.places[rank.index]))
+                };
+                let Some(position) = task.caps_in_turn().find_map(first_within) else {
                     return Err(self.base_at(base));
                 };
                 let index = ranking[position].index;
@@ -202,11 +206,13 @@ impl<'a> Replacement<'a> {
             let leaving = task.names_of(index, Role::Leaving);
             let mut staying = task.names_of(index, Role::Fixed);
             for _ in 0..need {
-                let (places, candidates) = self.candidates(index);
                 // The closure can rely on at least one candidate.
-                if candidates.is_empty() {
+                let offers = task.caps_in_turn().map(|caps| self.candidates(index, caps));
+                let Some((places, candidates)) =
+                    offers.into_iter().find(|(places, _)| !places.is_empty())
+                else {
                     return Err((base, 0));
-                }
+                };
                 let freed =
                     Freed { base, leaving: &leaving, staying: &staying, candidates: &candidates };
                 let Some(&chosen) = choose(freed).and_then(|choice| places.get(choice)) else {
@@ -221,12 +227,12 @@ impl<'a> Replacement<'a> {
 
     /// The services that can take a replica of a base: their places, and what a closure sees of
     /// them.
-    fn candidates(&self, base: usize) -> (Vec<Place>, Vec<Candidate<'a>>) {
+    fn candidates(&self, base: usize, caps: &Caps) -> (Vec<Place>, Vec<Candidate<'a>>) {
         let task = self.task;
         let mut places = Vec::new();
         let mut candidates = Vec::new();
         for &place in &self.places {
-            let is_allowed = self.survey.bases.allows(base, Place::NONE, place, &task.caps);
+            let is_allowed = self.survey.bases.allows(base, Place::NONE, place, caps);
             if is_allowed && self.has_room(place) {
                 let service = self.service_at(place);
                 places.push(place);
@@ -262,6 +268,13 @@ impl<'a> Replacement<'a> {
 
     fn base_at(&self, index: usize) -> Base {
         self.task.mapping.digits().base(index).expect("a base of the mapping")
+    }
+}
+
+impl Task<'_> {
+    /// The caps that a strategy tries for each replica. Only one without room exceeds the bare caps.
+    fn caps_in_turn(&self) -> impl Iterator<Item = &Caps> {
+        self.bare.iter().chain([&self.caps])
     }
 }
 

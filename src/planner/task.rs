@@ -12,7 +12,7 @@ use super::survey::Survey;
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, distinct};
 use crate::options::{DeadBases, MissingBases};
-use crate::placement::{DomainCaps, Shares, Unsatisfiable};
+use crate::placement::{DomainCaps, RulesInForce, Shares, Unsatisfiable};
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Place, PlanIndex, TaskIndex};
@@ -29,8 +29,9 @@ pub(crate) struct Task<'a> {
     /// The topology, with drained services unavailable.
     pub(crate) topology: Cow<'a, Topology>,
     /// The goal. Each name in it is an address, or a name that only the mapping has. Names and
-    /// bases ascend, without repeats. Its rules are those in force.
+    /// bases ascend, without repeats. Its rules state the caps in force.
     pub(crate) goal: Goal,
+    pub(crate) rules: RulesInForce,
     /// What the caller has decided. The goal doesn't say it, but holds the dead bases that are left.
     pub(super) dead: DeadBases,
     pub(super) missing: MissingBases,
@@ -38,6 +39,8 @@ pub(crate) struct Task<'a> {
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
+    /// The caps of the bare cluster. `None` unless a limit has loosened them.
+    pub(crate) bare: Option<Caps>,
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
     pub(super) floors: Vec<Floors>,
@@ -100,10 +103,11 @@ impl<'a> Task<'a> {
         if let Goal::Rebalance(_) = goal {
             named.held.add_services(topology.put_locked());
         }
-        let goal =
-            named.resolve(goal, &mapping, &topology).in_force((&mapping, &places), &topology);
-        let shares =
-            goal.shares(&mapping, &topology, None).map_err(RebalanceError::Unsatisfiable)?;
+        let goal = named.resolve(goal, &mapping, &topology);
+        let rules = goal.rules_in_force((&mapping, &places), &topology);
+        let goal = goal.stating(rules);
+        let shares = goal.shares(&mapping, &topology, rules, None);
+        let shares = shares.map_err(RebalanceError::Unsatisfiable)?;
 
         let digits = mapping.digits();
         let replicas = goal.rules().replicas();
@@ -119,6 +123,7 @@ impl<'a> Task<'a> {
         let caps = caps_for(goal.rules());
         let spread_caps = caps_for(goal.rules().spread(true));
         let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
+        let bare = rules.bare().map(|bare| caps_for(bare.spread(false)));
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
@@ -126,6 +131,7 @@ impl<'a> Task<'a> {
             waiting: waiting_bases(&mapping, &ids, &roles, &caps),
             floors,
             goal,
+            rules,
             dead,
             missing,
             mapping,
@@ -136,6 +142,7 @@ impl<'a> Task<'a> {
             ids,
             roles,
             caps,
+            bare,
             even,
             replicas,
         })
@@ -218,7 +225,7 @@ impl<'a> Task<'a> {
     /// Makes the plan of these changes. Those of a base are adjacent and in order.
     pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
-        let settings = Settings::of(&self.topology, &self.shares);
+        let settings = Settings::of(&self.topology, self.rules, &self.shares);
         let plan = self.plan_from(origin, changes, proof).with_settings(settings);
         if self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
             return plan;

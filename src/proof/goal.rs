@@ -45,7 +45,7 @@ pub enum Goal {
 }
 
 impl Goal {
-    /// The rules. In the goal of a plan, they are those [in force](Rules::in_force): they state every cap.
+    /// The rules. In the goal of a plan, they state the caps that were [in force](crate::Plan::rules).
     #[must_use]
     pub const fn rules(&self) -> Rules {
         match self {

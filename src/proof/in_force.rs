@@ -3,24 +3,50 @@
 use std::collections::BTreeSet;
 
 use super::goal::Goal;
-use crate::cluster::{Rules, ServiceIndex, Topology};
+use crate::cluster::{ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
-use crate::options::DecommissionOptions;
-use crate::placement::{Fixed, Held};
+use crate::options::{DecommissionOptions, RebalanceOptions};
+use crate::placement::{Fixed, Held, RulesInForce};
 use crate::util::Place;
 
+impl PrefixMapping {
+    /// The rules that are in force for a rebalance with these options. Drained services don't count,
+    /// and held and put-locked ones count with their loads.
+    ///
+    /// # Examples
+    ///
+    /// A rack that is down keeps its replicas if it is held, so the other racks need no further ones:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::MAX, &BootstrapOptions::default())?;
+    /// let cluster = cluster.with_down_named(["rack3"])?;
+    /// let cap = |options| mapping.rules_in_force(&cluster, &options).cap(Level::Rack);
+    /// assert_eq!(cap(RebalanceOptions::default()), 2);
+    /// assert_eq!(cap(RebalanceOptions::default().hold(["rack3"])), 1);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn rules_in_force(&self, topology: &Topology, options: &RebalanceOptions) -> RulesInForce {
+        let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
+        let topology = topology.drained(&drained);
+        Held::new(self, &topology, &options.hold, &[]).rules_in_force(options.rules)
+    }
+}
+
 impl Goal {
-    /// The same goal with the [rules in force](Rules::in_force). The mapping must name known services by
-    /// address, and `places` has the place of each name. Drained services must be unavailable.
-    pub(crate) fn in_force(
-        mut self,
+    /// The rules in force for this goal. The mapping must name known services by address, and `places`
+    /// has the place of each name. Drained services must be unavailable.
+    pub(crate) fn rules_in_force(
+        &self,
         (mapping, places): (&PrefixMapping, &[Place]),
         topology: &Topology,
-    ) -> Self {
+    ) -> RulesInForce {
         if !self.rules().has_default_caps() {
-            return self;
+            return self.rules().in_force(topology, mapping.digits());
         }
-        let rules: Rules = match &self {
+        match self {
             Self::Rebalance(options) => {
                 Held::new(mapping, topology, &options.hold, &[]).rules_in_force(options.rules)
             }
@@ -29,12 +55,16 @@ impl Goal {
                 let leaving = Names::new(topology, services);
                 let fixed =
                     fixed_beside((mapping, places), topology, [&drained, &leaving], options);
-                options.rules.in_force_beside(topology, mapping.digits(), &fixed)
+                RulesInForce::new(options.rules, topology, mapping.digits(), &fixed)
             }
-        };
+        }
+    }
+
+    /// The same goal with rules that state the caps in force.
+    pub(crate) const fn stating(mut self, rules: RulesInForce) -> Self {
         match &mut self {
-            Self::Rebalance(options) => options.rules = rules,
-            Self::Decommission { options, .. } => options.rules = rules,
+            Self::Rebalance(options) => options.rules = rules.to_rules(),
+            Self::Decommission { options, .. } => options.rules = rules.to_rules(),
         }
         self
     }

@@ -27,6 +27,7 @@ use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::operations::bootstrap::BootstrapOptions;
 use crate::options::RebalanceOptions;
+use crate::placement::RulesInForce;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::review::ReviewError;
@@ -174,10 +175,10 @@ impl Setup {
 }
 
 impl Comparison {
-    /// The old rules and the new ones, as they are [in force](Rules::in_force). [`Rules::tolerated`]
-    /// returns the losses that they guarantee to survive.
+    /// The old rules and the new ones, as they are in force. [`RulesInForce::tolerated`] returns the
+    /// losses that they guarantee to survive.
     #[must_use]
-    pub fn rules(&self) -> [Rules; 2] {
+    pub fn rules(&self) -> [RulesInForce; 2] {
         [self.from.as_ref().map_or(&self.now, |outlook| &outlook.report), &self.to.report]
             .map(CheckReport::rules)
     }
@@ -233,7 +234,7 @@ impl Outlook {
         let rules = self.rules;
         let target = self.plan.target(topology);
         let options = BootstrapOptions::new(rules);
-        let new_mapping = PrefixMapping::bootstrap(&target, current.digits(), &options).ok()?;
+        let new_mapping = PrefixMapping::on_available(&target, current.digits(), &options).ok()?;
         let plan = current.resolved(&target).diff(&new_mapping, None).ok()?;
         let report = new_mapping.check(&target, &CheckOptions::new(rules));
         Some(Self { rules, plan, report, warnings: Vec::new() })

@@ -9,7 +9,7 @@
 //!
 //! 1. If a base has too few replicas to survive the loss, it gets `2 * losses + 1`. With one
 //!    replica in each domain, this leaves a quorum.
-//! 2. A cap guarantees that every base keeps its quorum ([`Rules::tolerating`]). If the cluster can
+//! 2. A cap guarantees that every base keeps its quorum. If the cluster can
 //!    satisfy it, this is one way. The way states this cap only if the default caps don't do as much.
 //! 3. With more replicas, a domain can hold more of a base, which may save more moves than the new
 //!    replicas need: a rack can hold one of 4 replicas, and two of 5. The next higher cap is tried.
@@ -37,7 +37,7 @@ use crate::files::Setup;
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::options::RebalanceOptions;
-use crate::placement::{Addition, Held};
+use crate::placement::Addition;
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
@@ -78,8 +78,9 @@ impl Way {
 
     /// Whether a domain may hold more of a base than a cap of the `old` rules allows.
     fn raises_cap_of(&self, old: Rules) -> bool {
-        let mut capped = Level::ALL.into_iter().filter(|&level| old.cap(level) < old.replicas());
-        capped.any(|level| self.outlook.report.rules().cap(level) > old.cap(level))
+        let mut capped =
+            Level::ALL.into_iter().filter(|&level| old.stated_cap(level) < old.replicas());
+        capped.any(|level| self.outlook.report.rules().cap(level) > old.stated_cap(level))
     }
 
     /// Whether the result survives fewer losses. A weaker state between two waves doesn't count.
@@ -282,13 +283,11 @@ impl PrefixMapping {
         if rules.get_at_most(failure.level) == options.rules.get_at_most(failure.level) {
             return rules;
         }
-        let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
         let default = rules.default_cap(failure.level);
-        let in_force = Held::new(self, &topology.drained(&drained), &options.hold, &[])
-            .rules_in_force(default);
+        let in_force = self.rules_in_force(topology, &options.clone().rules(default));
         // Whoever has stated a cap has chosen against the default, which can cost further moves.
         let is_as_cheap = options.rules.get_at_most(failure.level).is_none()
-            || in_force.cap(failure.level) == rules.cap(failure.level);
+            || in_force.cap(failure.level) == rules.stated_cap(failure.level);
         if is_as_cheap && in_force.tolerated(failure.level) >= failure.losses {
             default
         } else {
@@ -453,7 +452,7 @@ impl Choices {
         }
         let limiting = Level::ALL
             .into_iter()
-            .filter(|&level| self.requested.cap(level) < self.requested.replicas());
+            .filter(|&level| self.requested.stated_cap(level) < self.requested.replicas());
         Vec::from_iter(safe(
             limiting.fold(self.requested.min_dist(MinDist::VOLUME), Rules::default_cap),
         ))

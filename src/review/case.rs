@@ -15,7 +15,7 @@ use crate::files::SeenRun;
 use crate::mapping::PrefixMapping;
 use crate::operations::ReplaceError;
 use crate::options::{RebalanceOptions, Strategy};
-use crate::placement::Held;
+use crate::placement::RulesInForce;
 use crate::plan::Plan;
 
 /// The input of a review. All its names of services are exact.
@@ -163,9 +163,8 @@ impl Case<'_> {
     }
 
     /// Some rules with the default caps of this case.
-    pub(super) fn in_force(&self, rules: Rules) -> Rules {
-        Held::new(self.mapping, &self.open_topology(), &self.options.hold, &[])
-            .rules_in_force(rules)
+    pub(super) fn in_force(&self, rules: Rules) -> RulesInForce {
+        self.mapping.rules_in_force(&self.open_topology(), &self.options.clone().rules(rules))
     }
 
     /// The rebalance that empties the same services, unless the wish repairs and balances anyway.
@@ -236,6 +235,25 @@ impl Case<'_> {
             }
         }
         names
+    }
+
+    /// Fewer names for the same services: whole sites, racks and hosts, and then the other names.
+    pub(super) fn whole_domains(&self, names: &[String]) -> Vec<String> {
+        let topology = &*self.topology;
+        let mut left = BTreeSet::from_iter(self.select(names));
+        let mut short = Vec::new();
+        for domain in Rules::CAPPED_LEVELS.into_iter().flat_map(|level| topology.domains(level)) {
+            let members = topology.members(domain);
+            // A service can have the name of a domain, which is then ambiguous.
+            let has_name = domain.name() != "-" && topology.find(domain.name()).is_none();
+            if has_name && members.len() > 1 && members.iter().all(|member| left.contains(member)) {
+                members.iter().for_each(|member| _ = left.remove(member));
+                short.push(domain.name().to_owned());
+            }
+        }
+        let is_left = |name: &&String| topology.find(name).is_none_or(|at| left.contains(&at));
+        short.extend(names.iter().filter(is_left).cloned());
+        short
     }
 
     /// The listed services that some names stand for.

@@ -47,7 +47,8 @@ pub enum Concern {
     OddWeight,
     /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind.
     Location,
-    /// A stated cap is looser than the default, and lets a loss harm bases.
+    /// A stated cap is looser than the default, or limits leave too little room for the default. So a loss
+    /// harms bases.
     LooseCap,
     /// A loss destroys bases, and no other drawback names it.
     DataAtRisk,

@@ -106,13 +106,13 @@ impl Design {
         if self.level >= Level::Host {
             return self;
         }
-        let wanted = wanted.min(bases * u64::from(rules.cap(self.level)));
+        let wanted = wanted.min(bases * u64::from(rules.stated_cap(self.level)));
         let of_one_base = wanted.div_ceil(bases);
         if of_one_base > self.replicas {
             self.hosts = (self.hosts * of_one_base).div_ceil(self.replicas);
             self.replicas = of_one_base;
         }
-        self.racks = self.racks.max(of_one_base.div_ceil(rules.cap(Level::Rack).into()));
+        self.racks = self.racks.max(of_one_base.div_ceil(rules.stated_cap(Level::Rack).into()));
         // Each replica of a base can have its own host.
         self.hosts = self.hosts.max(of_one_base);
         self.hosts = self.hosts.max(wanted.div_ceil(self.room_of_host(rules, bases)));
@@ -125,7 +125,7 @@ impl Design {
 
     /// The number of replicas of so many bases that it can hold.
     pub(super) fn room(&self, rules: Rules, bases: u64) -> u64 {
-        let cap = |level| bases * u64::from(rules.cap(level));
+        let cap = |level| bases * u64::from(rules.stated_cap(level));
         let of_host = self.room_of_host(rules, bases);
         let of_rack = |hosts: u64| cap(Level::Rack).min(hosts * of_host);
         let hosts = self.hosts / self.racks;
@@ -138,7 +138,7 @@ impl Design {
         let room_of =
             |volume: &Volume| volume.max_load.map_or(bases, |load| bases.min(load.get().into()));
         let of_volumes: u64 = self.volumes.iter().map(room_of).sum();
-        of_volumes.min(bases * u64::from(rules.cap(Level::Host)))
+        of_volumes.min(bases * u64::from(rules.stated_cap(Level::Host)))
     }
 
     const fn service_count(&self) -> u64 {

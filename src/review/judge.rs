@@ -3,11 +3,21 @@
 use super::case::Case;
 use super::guards::{Exposure, Safety, State};
 use super::planning::Feasible;
-use super::{Concern, Review, Verdict};
+use super::{Concern, Review, ReviewError, Verdict};
 use crate::operations::ReplaceError;
+use crate::operations::bootstrap::reject_unready;
 
 impl Case<'_> {
     /// The final plan with its verdict, and the drawbacks that decide on it.
+    pub(super) fn assess(&self) -> Result<Review, ReviewError> {
+        let review = self.settle()?;
+        if self.wish.is_bootstrap() {
+            reject_unready(&self.open_topology(), self.mapping.digits(), self.options.rules)?;
+        }
+        Ok(review)
+    }
+
+    /// The same, but a bootstrap ignores the services that aren't ready.
     pub(super) fn settle(&self) -> Result<Review, ReplaceError> {
         Ok(self.judge(self.feasible_plan()?))
     }

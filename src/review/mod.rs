@@ -80,11 +80,11 @@ use serde::{Serialize, Serializer};
 pub(crate) use self::guards::Exposure;
 use self::guards::State;
 use crate::check::{ServiceLoad, UsableSpace};
-use crate::cluster::{Base, Rules, Service, Topology};
+use crate::cluster::{Base, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
+use crate::placement::RulesInForce;
 use crate::plan::Plan;
-use crate::proof::Goal;
 use crate::util::{Brief, serialize_object};
 
 /// A plan, and all that a person should know before it is carried out.
@@ -104,7 +104,8 @@ pub struct Review {
     pub verdict: Verdict,
     /// The drawbacks, the worst first.
     pub drawbacks: Vec<Drawback>,
-    /// At most one piece of advice for each concern, in the same order.
+    /// At most one piece of advice for each concern, in the same order. Exception: for the room, one
+    /// loosens the default caps, and one accepts them.
     pub advice: Vec<Advice>,
     /// The checks before and after the plan, and the losses that harm more bases after it.
     pub safety: Safety,
@@ -205,10 +206,10 @@ impl Review {
         }
     }
 
-    /// The rules that are [in force](Rules::in_force) for the plan.
+    /// The rules that are in force for the plan.
     #[must_use]
-    pub fn rules(&self) -> Rules {
-        self.plan.goal().map_or(self.safety.check_after.rules(), Goal::rules)
+    pub fn rules(&self) -> RulesInForce {
+        self.plan.rules().unwrap_or_else(|| self.safety.check_after.rules())
     }
 
     /// The worst drawback of a kind.

@@ -10,7 +10,7 @@ use crate::cluster::Base;
 use crate::mapping::PrefixMapping;
 use crate::operations::bootstrap::BootstrapOptions;
 use crate::operations::replace::same_restrictions;
-use crate::operations::{BootstrapError, ReplaceError, ReplaceOptions};
+use crate::operations::{ReplaceError, ReplaceOptions};
 use crate::options::RebalanceOptions;
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
@@ -111,9 +111,8 @@ impl Case<'_> {
         self.reject_held_and_leaving()?;
         let options = BootstrapOptions::new(self.options.rules).seed(seed);
         let result =
-            PrefixMapping::bootstrap(&self.open_topology(), self.mapping.digits(), &options);
-        let first = result
-            .map_err(|BootstrapError::Unsatisfiable(proof)| RebalanceError::Unsatisfiable(proof))?;
+            PrefixMapping::on_available(&self.open_topology(), self.mapping.digits(), &options);
+        let first = result.map_err(RebalanceError::Unsatisfiable)?;
         let empty = PrefixMapping::new(self.mapping.digits());
         Ok(empty.diff(&first, None).expect("the digits are equal, and only one mapping has names"))
     }

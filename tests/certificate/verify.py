@@ -7,7 +7,7 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares"
+RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares", "bare_caps"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
          "decommission": {"leaving", "bases", "strategy", "domain_bands", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
@@ -87,7 +87,25 @@ def rooms(paths, cap, most, bases, kept):  # What each can hold: a held service 
                    max(min(bases * cap(x), room[x]), start[x]))
         if x: room[x[:-1]] += room[x]
     return room
-def fair_shares(paths, cap, most, unit, bases, absent, held, later=None):  # The units rise alike, then the services by weight.
+def narrow(room, least, depth, cap, bases):  # The loads that exceed the caps at a depth least. True if none has to.
+    def demand(x, step):
+        wanted = sum(demand(y, step) for y in parts[x]) if len(x) < depth else bases * (cap(x) + step) * (step >= 0)
+        return max(least[x], min(room[x], wanted))
+    def divide(x):
+        step = next(step for step in range(33) if sum(demand(y, step) for y in parts[x]) >= room[x])
+        for y in parts[x]: least[y], room[y] = demand(y, step - 1), demand(y, step)
+        return all([step == 0, *(divide(y) for y in parts[x] if len(y) < depth)])
+    parts = {}
+    for x in room: parts.setdefault(x[:-1], []).extend([x] if x else [])
+    return divide(())
+def lift(leaves, top, limits, start, least):  # The same as rise, but least loads are divided first.
+    start = Counter(start)
+    for x in sorted(least, key=len, reverse=True):
+        inside = {leaf: weight for leaf, weight in leaves.items() if leaf[:len(x)] == x}
+        if len(x) >= top and sum(start[leaf] for leaf in inside) < least[x] and inside:
+            for leaf, amount in rise(inside, len(x), {**limits, x: Fraction(least[x])}, start).items(): start[leaf] = amount
+    return rise(leaves, top, limits, start)
+def fair_shares(paths, cap, most, unit, bases, absent, held, bare, later=None):  # The units rise alike, then the services by weight.
     room, one, total = rooms(paths, cap, most, bases, {}), rooms(paths, cap, {}, 1, {}), bases * cap(())
     outside = absent if room[()] < total else 0
     if absent and one[()] + math.ceil(Fraction(absent, bases)) >= cap(()):
@@ -99,19 +117,20 @@ def fair_shares(paths, cap, most, unit, bases, absent, held, later=None):  # The
         rest = max(total - present - max(outside, sum(held.values()) - present), 0)
         paths = {**dict.fromkeys(kept, 1), **paths}
         room = rooms(paths, cap, most, bases, kept)
-        needed = min(room[()], rest + sum(kept.values()))
-        if later and rooms(later, cap, most, bases, {})[()] >= total:  # The services after the hold.
-            plain, depths = below(fair_shares(later, cap, most, unit, bases, 0, {})), set()
-            def even(x): return min(cap(x), max(1, -(-plain[x] // bases))) if len(x) in depths else cap(x)
-            for depth in 3, 2, 1:
-                depths.add(depth)
-                if rooms(paths, even, most, bases, kept)[()] < needed: depths.remove(depth)
-            room = rooms(paths, even, most, bases, kept)
-        room[()] = needed
+        room[()] = min(room[()], rest + sum(kept.values()))
     elif room[()] < total: room[()] = max(total - absent, 0)
-    limits, start = {x: Fraction(amount) for x, amount in room.items()}, below(kept)
-    limits.update(rise({path[:unit]: 1 for path in paths}, 0, limits, start))
-    return rise(paths, unit, limits, start)
+    else: room[()] = total
+    start, least = below(kept), below(kept)
+    for depth, own in sorted(bare.items()): narrow(room, least, depth, lambda x: own, bases)
+    if held and later and rooms(later, cap, most, bases, {})[()] >= total:  # The services after the hold.
+        plain = below(fair_shares(later, cap, most, unit, bases, 0, {}, bare))
+        for depth in 3, 2, 1:
+            tried = Counter(room), Counter(least)
+            if narrow(*tried, depth, lambda x: max(1, -(-plain[x] // bases)), bases): room, least = tried
+    limits = {x: Fraction(amount) for x, amount in room.items()}
+    least = {x: amount for x, amount in least.items() if amount > start[x]}
+    limits.update(lift({path[:unit]: 1 for path in paths}, 0, limits, start, least))
+    return lift(paths, unit, limits, start, {x: amount for x, amount in least.items() if len(x) > unit})
 def lay(plan, before):  # The mapping after, what each base has after its changes, who came.
     now, changes, states = list(map(list, before)), [], {}
     index = {f"{base * 65536 // len(now):04X}": base for base in range(len(now))}
@@ -159,11 +178,14 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
     for key in "counts_held", "capped_shares", "domain_bands": require(type(plan.get(key, True)) is bool, key, ValueError)
     had = Counter(n for row in before for n in {*row})
-    keeps = {paths.get(n, (n,)): had[n] for n in held | locked if plan.get("counts_held")}
+    over = {n for n in available - gone if had[n] > most_load.get(n, had[n]) and "bare_caps" in plan and not whole}
+    keeps = {paths.get(n, (n,)): had[n] for n in held | locked | over if plan.get("counts_held")}
     def full_cap(x): return min(caps[len(x)], own_cap(x))
+    bare = {LEVELS.index(at): cap for at, cap in plan.get("bare_caps", {}).items()}
+    require(all(type(cap) is int and 0 < cap < caps[depth] for depth, cap in bare.items()), "bare_caps", ValueError)
     later = {paths[n]: weights[n] for n in paths if n in available or keeps.get(paths[n])}
     amounts = fair_shares({paths[n]: weights[n] for n in available}, full_cap, most_load,
-                          0 if by_weight else unit, size, absent, keeps, plan.get("capped_shares") and later)
+                          0 if by_weight else unit, size, absent, keeps, bare, plan.get("capped_shares") and later)
     spreads, shares = below(amounts), below({x: q for x, q in amounts.items() if x[4] in available})
     del shares[()]
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.
@@ -173,7 +195,8 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         even = max(1, min(math.ceil(Fraction(spreads[x]) / size), full_cap(x)))
         return own_cap(x) if cap < 0 else cap or (even if even < replicas else 2**16)
     def top(x): return most_load.get(x[4], 2**62) if x[4:] else 2**62
-    bands = {x: (min(math.floor(q * (1 - t)), top(x)), min(math.ceil(q * (1 + t)), top(x))) for x, q in shares.items()}
+    def margin(x, q): return 0 if len(x) in bare else q * t
+    bands = {x: (top(x) if bare and q == top(x) else min(math.floor(q - margin(x, q)), top(x)), min(math.ceil(q + margin(x, q)), top(x))) for x, q in shares.items()}
     chains = {n: [path[:k] for k in range(1, 6)] for n, path in paths.items()}
     def at(names): return Counter(x for n in names for x in chains.get(n, ()))
     for base, (*between, end) in states.items():

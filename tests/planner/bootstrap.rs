@@ -21,11 +21,12 @@ use self::shape::Shape;
 use crate::bands::{self, Exact};
 use crate::instance::Cluster;
 use crate::placement::share::{mostly_default, some_rules};
-use crate::{default_caps, depth, domains, judge, notation};
+use crate::{depth, domains, judge, notation};
 
 #[track_caller]
 fn bootstrap(topology: &Topology, digits: Digits, rules: Rules, seed: u64) -> PrefixMapping {
     let options = BootstrapOptions::new(rules).seed(seed);
+    let topology = &domains::without_unready(topology);
     PrefixMapping::bootstrap(topology, digits, &options).unwrap()
 }
 
@@ -76,7 +77,6 @@ proptest! {
 /// Panics unless a mapping is valid, balanced and spread, and leaves unavailable services empty.
 #[track_caller]
 fn assert_sound(mapping: &PrefixMapping, topology: &Topology, rules: Rules) {
-    let rules = default_caps::of_mapping(mapping, topology, rules);
     judge::assert_valid_and_balanced(mapping, topology, rules, Tolerance::default());
     assert_spread(mapping, topology, rules);
     for (service, load) in topology.services().iter().zip(judge::loads(mapping, topology)) {

@@ -20,7 +20,7 @@ use crate::bands::Bands;
 use crate::instance::{Instance, Size, for_all_core, instances};
 use crate::judge::{Caps, Rule, Standing};
 use crate::placement::share::mostly_default;
-use crate::{default_caps, depth, domains};
+use crate::{depth, domains};
 
 /// Only these instances have the rule `spread`, caps of named domains and maximum loads.
 #[test]
@@ -124,7 +124,6 @@ fn assert_rule_is_broken(breach: &Breach, caps: &Caps<'_>) {
 #[track_caller]
 fn assert_agrees(topology: &Topology, mapping: &PrefixMapping, rules: Rules, examples: usize) {
     let options = CheckOptions::new(rules).examples(examples);
-    let rules = default_caps::of_mapping(mapping, topology, rules);
     let recount = Recount::new(mapping, topology, rules);
     let bands = Bands::new(topology, mapping.digits(), rules, Tolerance::default());
     for mapping in [&mapping.resolve(topology), mapping] {

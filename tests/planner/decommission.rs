@@ -2,15 +2,12 @@
 
 mod strategies;
 
-use std::collections::BTreeSet;
-
 use itertools::Itertools;
 use meta0::{
     Base, BootstrapOptions, DecommissionError, DecommissionOptions, Digits, Plan, PrefixMapping,
     Rules, Tolerance, Topology,
 };
 
-use crate::default_caps::{self, Staying};
 use crate::examples::vectors::vectors;
 use crate::instance::{Instance, Leavers, Size, for_all, for_all_core, satisfiable};
 use crate::judge::{self, Caps};
@@ -55,41 +52,6 @@ impl<'a> Request<'a> {
         self.mapping.decommission(self.topology, &self.services, &self.options())
     }
 
-    /// The rules with their default caps: all replicas have room, and so has each freed base alone.
-    fn in_force(&self) -> Rules {
-        let mapping = self.mapping.resolve(self.topology);
-        let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
-        let remaining = domains::drained(self.topology, drained.clone());
-        let is_leaving = |name: &str| self.services.contains(&name);
-        let is_freed = |base: &Base| {
-            self.bases.is_none_or(|bases| bases.contains(base))
-                && mapping.services_of(*base).any(is_leaving)
-        };
-
-        let is_open =
-            |name: &str| domains::find(&remaining, name).is_some_and(domains::is_available);
-        let names = mapping.names().chain(self.services.iter().copied());
-        let closed =
-            names.filter(|name| !drained.contains(name) && (is_leaving(name) || !is_open(name)));
-        let closed = closed.collect_vec();
-        let staying = |bases: &[Base]| {
-            let keeps = |base: &Base, name| {
-                mapping.services_of(*base).contains(&name) && !(is_freed(base) && is_leaving(name))
-            };
-            let load = |name| bases.iter().filter(|base| keeps(base, name)).count();
-            closed.iter().map(|&name| (name.to_owned(), load(name))).collect::<Staying>()
-        };
-
-        let bases = mapping.digits().bases().collect_vec();
-        let of_all = staying(&bases);
-        let of_freed: BTreeSet<_> =
-            bases.into_iter().filter(is_freed).map(|base| staying(&[base])).collect();
-        default_caps::best(self.rules, |rules| {
-            default_caps::fits(&remaining, mapping.num_bases(), rules, &of_all)
-                && of_freed.iter().all(|row| default_caps::fits(&remaining, 1, rules, row))
-        })
-    }
-
     /// The answer of the oracle. `None` if the decommission is impossible.
     fn least_cost(&self) -> Option<DecommissionCost> {
         let Self { mapping, topology, rules, tolerance, bases, .. } = *self;
@@ -108,7 +70,13 @@ impl<'a> Request<'a> {
 
         // Services that lose only some bases keep their shares.
         let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
-        let kept = bands::Kept::absent(&before, topology, |name| !self.services.contains(&name));
+        let kept = bands::Kept::decommission(
+            mapping,
+            topology,
+            (rules, tolerance),
+            &self.services,
+            self.bases,
+        );
         let caps = Caps::beside(topology, before.digits(), rules, drained.clone(), &kept);
         for base in before.digits().bases() {
             self.judge_base(base, &before, &after, &caps);
@@ -181,7 +149,6 @@ fn assert_matches_oracle(instance: Instance, seed: u64) {
     let leavers = instance.leavers(seed);
     let request = Request::drawn(&instance, &leavers);
     let plan = request.plan();
-    let request = Request { rules: request.in_force(), ..request };
     let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
     assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
 }

@@ -1,25 +1,28 @@
 //! The default rules: replicas are as far apart as the cluster allows, and no plan gives up data.
 
-use itertools::Itertools;
+use itertools::{Itertools, iproduct};
 use meta0::operations::{ReplaceError, ReplaceOptions};
+use meta0::parts::ServicesOf;
 use meta0::{
-    BootstrapOptions, CheckOptions, DeadBases, DecommissionError, DecommissionOptions, Digits,
-    Level, MissingBases, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Service,
-    Topology,
+    BootstrapError, BootstrapOptions, CheckOptions, DeadBases, DecommissionError,
+    DecommissionOptions, Digits, Level, MissingBases, Plan, PrefixMapping, RebalanceError,
+    RebalanceOptions, Rules, Service, Topology,
 };
 
+use crate::default_caps::{self, Staying};
 use crate::instance::{Instance, Size, for_all, for_all_core, satisfiable};
 use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
-use crate::{default_caps, domains, figures};
+use crate::{domains, figures, judge};
 
 const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
 
 fn bootstrap(topology: &Topology, digits: Digits, rules: Rules) -> PrefixMapping {
-    PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules)).unwrap()
+    let ready = domains::without_unready(topology);
+    PrefixMapping::bootstrap(&ready, digits, &BootstrapOptions::new(rules)).unwrap()
 }
 
 fn caps(plan: &Plan) -> [u16; 3] {
-    LEVELS.map(|level| plan.goal().unwrap().rules().cap(level))
+    LEVELS.map(|level| plan.rules().unwrap().cap(level))
 }
 
 /// The number of sites, racks and hosts that can fail while some services keep their quorum.
@@ -35,35 +38,82 @@ fn survived(row: &[&Service]) -> [usize; 3] {
     })
 }
 
-/// A mapping survives what its weakest base does, so the best one has the best row in each base. Up to
-/// 6 replicas, caps can guarantee all that a row survives.
+/// Whether a mapping exists in which each base survives these losses. A mapping survives what its weakest
+/// base does. Up to 6 replicas, the caps that allow this are the loosest ones that guarantee it.
+fn can_survive(losses: [usize; 3], instance: &Instance, staying: &Staying) -> bool {
+    let Instance { topology, mapping, rules, .. } = instance;
+    let mut capped = notation::rules(rules.replicas(), 1);
+    for (level, losses) in LEVELS.into_iter().zip(losses) {
+        match default_caps::tolerating(capped, level, losses.try_into().unwrap()) {
+            Some(tighter) => capped = tighter,
+            None => return false,
+        }
+    }
+    default_caps::fits(topology, mapping.num_bases(), capped, staying)
+}
+
+/// The losses that the weakest base survives at each level.
+fn survived_by(mapping: &PrefixMapping, topology: &Topology) -> [usize; 3] {
+    let of_base = |(_, names): (_, ServicesOf<'_>)| {
+        survived(&names.map(|name| domains::find(topology, name).unwrap()).collect_vec())
+    };
+    let all = mapping.iter().map(of_base).collect_vec();
+    [0, 1, 2].map(|level| all.iter().map(|losses| losses[level]).min().unwrap())
+}
+
+/// Without limits, the best mapping has the best row in each base.
+fn best_row(instance: &Instance) -> [usize; 3] {
+    let available = domains::available(instance.topology.services());
+    let rows = available.into_iter().combinations(instance.rules.replicas().into());
+    let apart = rows.filter(|row| domains::group(row, Level::Volume).len() == row.len());
+    apart.map(|row| survived(&row)).max().unwrap()
+}
+
 #[test]
 fn no_mapping_survives_more_losses_than_a_default_result() {
-    let test = |instance: Instance, _| {
-        let unlimited =
-            instance.topology.services().iter().map(|service| service.clone().with_max_load(None));
-        let topology = Topology::new(unlimited).unwrap();
+    let mut limited = 0;
+    let mut test = |instance: Instance, seed: u64| {
         let rules = Rules::new(instance.rules.replicas()).unwrap();
-        let rows = domains::available(topology.services())
-            .into_iter()
-            .combinations(rules.replicas().into());
-        let apart = rows.filter(|row| domains::group(row, Level::Volume).len() == row.len());
-        let best = apart.map(|row| survived(&row)).max().unwrap();
+        let topology = Topology::new(instance.topology.services().to_vec()).unwrap();
+        let mut instance =
+            Instance { topology: domains::without_unready(&topology), rules, ..instance };
+        let digits = instance.mapping.digits();
+        // Held replicas can be anywhere. Those of a first mapping are in nobody's way.
+        let has_holds = seed % 4 < 2;
+        if has_holds {
+            instance.mapping = bootstrap(&instance.topology, digits, rules);
+        }
+        let instance = if seed % 4 == 0 { instance.with_put_locked() } else { instance };
+        let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
+        let Instance { topology, mapping, .. } = &instance;
 
-        let old = &instance.mapping;
-        let rebalanced =
-            old.apply(&old.rebalance(&topology, &rebalancing(rules)).unwrap()).unwrap();
-        for result in [bootstrap(&topology, old.digits(), rules), rebalanced] {
-            for (base, names) in &result {
-                let row = names.map(|name| domains::find(&topology, name).unwrap()).collect_vec();
-                let is_as_safe =
-                    survived(&row).into_iter().zip(best).all(|(own, best)| own >= best);
-                assert!(is_as_safe, "base {base} survives {:?}, not {best:?}", survived(&row));
+        let first = PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules));
+        let plan = mapping.rebalance(topology, &rebalancing(rules).hold(&held)).unwrap();
+        let results = [
+            (first.ok(), default_caps::held(&PrefixMapping::new(digits), topology, [])),
+            (mapping.apply(&plan).ok(), default_caps::held(mapping, topology, held)),
+        ];
+        for (result, staying) in results {
+            let Some(result) = result else { continue };
+            let own = survived_by(&result, topology);
+            let mut better =
+                iproduct!(0..3, 0..3, 0..3).map(<[usize; 3]>::from).filter(|losses| *losses > own);
+            assert_eq!(
+                better.find(|&losses| can_survive(losses, &instance, &staying)),
+                None,
+                "{own:?}"
+            );
+            if staying.is_empty() && !judge::has_max_loads(topology) {
+                assert_eq!(own, best_row(&instance));
+            } else {
+                limited += u32::from(own < best_row(&instance));
             }
         }
     };
-    for_all_core(2_000, satisfiable(Size::TINY), test);
-    for_all(4_000, satisfiable(Size::SMALL), test);
+    for_all_core(2_000, satisfiable(Size::TINY), &mut test);
+    for_all(4_000, satisfiable(Size::SMALL), &mut test);
+    for_all(4_000, satisfiable(Size::SMALL).with_max_loads(), &mut test);
+    figures::coverage("limited", limited);
 }
 
 #[test]
@@ -107,8 +157,17 @@ fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
             }
         };
         assert_eq!(plan.goal().unwrap().rules(), expected);
-        assert_eq!(plan, mapping.rebalance(topology, &options.rules(expected)).unwrap());
-        loosened += u32::from(expected != rules.in_force(topology, mapping.digits()));
+        let bare = default_caps::bare(&remaining, mapping.num_bases(), *rules, &staying);
+        let bare = LEVELS.map(|level| {
+            let binds = domains::cap(bare, level) < default_caps::most_in(expected, level);
+            if binds { bare } else { expected }.stated_cap(level)
+        });
+        assert_eq!(LEVELS.map(|level| plan.rules().unwrap().bare_cap(level)), bare);
+        if bare == caps(&plan) {
+            assert_eq!(plan, mapping.rebalance(topology, &options.rules(expected)).unwrap());
+        } else {
+            loosened += 1;
+        }
     });
     figures::coverage("loosened", loosened);
 }
@@ -173,6 +232,42 @@ fn a_stated_cap_replaces_its_default_and_other_rules_only_tighten() {
     assert_eq!(in_force(rules.at_most(Level::Rack, 3).unwrap()), [3, 3, 1]);
     assert_eq!(in_force(rules.min_dist(2.try_into().unwrap())), [3, 1, 1]);
     assert_eq!(in_force(rules.level(Level::Host).degradation(1).unwrap()), [3, 1, 1]);
+}
+
+#[test]
+fn a_level_that_divides_nothing_follows_a_stated_cap() {
+    let caps = |services, level| {
+        let rules = Rules::default().at_most(level, 2).unwrap();
+        LEVELS.map(|level| rules.in_force(&topology(services), digits(1)).cap(level))
+    };
+    assert_eq!(caps("a=x.r.h1.v b=x.r.h2.v c=y.r.h3.v d=z.r.h4.v", Level::Site), [2, 2, 1]);
+    assert_eq!(caps("a=x.r.h1.v b=x.q.h2.v c=y.r.h3.v d=z.r.h4.v", Level::Site), [2, 1, 1]);
+    assert_eq!(caps("a=r1.h1.v b=r1.h1.w c=r2.h2.v d=r3.h3.v", Level::Rack), [3, 2, 2]);
+    // A host that is down still divides its rack.
+    assert_eq!(caps("a=r1.h1.v b=r1.h2.v!down c=r2.h3.v d=r3.h4.v", Level::Rack), [3, 2, 1]);
+}
+
+#[test]
+fn a_bootstrap_is_refused_exactly_if_unready_services_would_allow_tighter_caps() {
+    let mut refused = 0;
+    for_all_core(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
+        let Instance { topology, mapping, rules, .. } = &instance;
+        let ready =
+            topology.services().iter().map(|service| service.clone().with_up(true).with_score(1));
+        let [now, ready] = [topology, &notation::with_services(topology, ready)].map(|topology| {
+            let rules =
+                default_caps::in_force(topology, mapping.num_bases(), *rules, &Staying::new());
+            LEVELS.map(|level| default_caps::most_in(rules, level))
+        });
+        let bootstrap = |topology| {
+            PrefixMapping::bootstrap(topology, mapping.digits(), &BootstrapOptions::new(*rules))
+        };
+        let is_refused = matches!(bootstrap(topology), Err(BootstrapError::NotReady { .. }));
+        assert_eq!(is_refused, ready.iter().zip(now).any(|(&ready, now)| ready < now));
+        assert!(bootstrap(&domains::without_unready(topology)).is_ok());
+        refused += u32::from(is_refused);
+    });
+    figures::coverage("refused", refused);
 }
 
 /// Five replicas survive either a site, with two in a rack, or two racks, with three in a site.

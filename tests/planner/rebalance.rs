@@ -15,7 +15,7 @@ use crate::instance::{Instance, Size, for_all, for_all_core, instances, satisfia
 use crate::notation::{digits, mapping, rebalancing, rules, show, topology, with_services};
 use crate::oracle::{self, Restrictions};
 use crate::restricted::holds::compare_with_oracle;
-use crate::{default_caps, depth, figures, judge};
+use crate::{depth, figures, judge};
 
 /// Plans and applies a rebalance. Panics unless the result is valid and balanced, and the plan has
 /// a proof. The caller judges the number of moves.
@@ -34,7 +34,6 @@ fn rebalance_within(
     let options = rebalancing(rules).tolerance(tolerance);
     let plan = mapping.rebalance(topology, &options).expect("satisfiable rules");
     let after = mapping.apply(&plan).expect("a plan for this mapping").resolve(topology);
-    let rules = default_caps::of_mapping(mapping, topology, rules);
     judge::assert_valid_and_balanced(&after, topology, rules, tolerance);
     let moves = judge::moves_between(&mapping.resolve(topology), &after);
     assert_eq!(plan.moves(), moves, "the plan counts its moves");
@@ -62,7 +61,6 @@ fn moves_are_as_few_as_the_oracles() {
     let test = |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = instance;
         let (plan, _) = rebalance_within(&mapping, &topology, rules, tolerance);
-        let rules = default_caps::of_mapping(&mapping, &topology, rules);
         let least = oracle::least_moves(&mapping, &topology, rules, tolerance);
         assert_eq!(plan.moves() as u64, least);
     };

@@ -23,7 +23,7 @@ pub(crate) use object::{AtMost, RulesObject};
 ///
 /// The maximum for the domains of a level is its *cap*. By default, the replicas of a base are as far
 /// apart as the cluster allows: sites, racks and hosts each get the tightest cap that fits.
-/// [`Rules::in_force`] returns these *default caps*. [`Rules::at_most`] replaces that of a level.
+/// The [rules in force](crate::RulesInForce) have these *default caps*. [`Rules::at_most`] replaces that of a level.
 /// The other rules only tighten the caps:
 ///
 /// - [`Rules::min_dist`]: the cap 1 at the level of the distance;
@@ -245,9 +245,9 @@ impl Rules {
     /// use meta0::{Level, Rules};
     ///
     /// let rules = Rules::new(5)?.level(Level::Rack);
-    /// assert_eq!(rules.cap(Level::Rack), 5);
-    /// assert_eq!(rules.degradation(1)?.cap(Level::Rack), 2);
-    /// assert_eq!(rules.degradation(2)?.cap(Level::Rack), 1);
+    /// assert_eq!(rules.stated_cap(Level::Rack), 5);
+    /// assert_eq!(rules.degradation(1)?.stated_cap(Level::Rack), 2);
+    /// assert_eq!(rules.degradation(2)?.stated_cap(Level::Rack), 1);
     /// assert!(rules.degradation(3).is_err());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
@@ -334,7 +334,7 @@ impl Rules {
     /// use meta0::{Level, Rules};
     ///
     /// let rules = Rules::new(3)?.at_most(Level::Site, 3)?.with_replicas(5)?;
-    /// assert_eq!((rules.replicas(), rules.cap(Level::Site)), (5, 3));
+    /// assert_eq!((rules.replicas(), rules.stated_cap(Level::Site)), (5, 3));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub const fn with_replicas(self, replicas: u16) -> Result<Self, RulesError> {
@@ -346,41 +346,10 @@ impl Rules {
         Self { replicas, ..self }.degradation(self.degradation)
     }
 
-    /// States a cap with which every base keeps its quorum if any `losses` domains of a level fail.
-    ///
-    /// This is [`Rules::at_most`] with `(replicas - quorum) / losses`. Then `losses` domains have
-    /// at most `replicas - quorum` replicas of a base, which leaves a quorum. Rules that guarantee
-    /// this already stay the same. Unlike [`Rules::degradation`], this can be set for several
-    /// levels, and doesn't depend on the level whose domains get equal loads.
-    ///
-    /// The cap replaces the default cap, which can be tighter. To only tighten, call this on the
-    /// rules [in force](Rules::in_force).
-    ///
-    /// For one loss, this is the largest cap that works. For several, it can be stricter than
-    /// necessary. For example, 7 replicas on 6 sites, with two on one of them, survive the loss of
-    /// any 2 sites. But no cap can say that only one site may have two replicas.
-    ///
-    /// # Errors
-    ///
-    /// [`RulesError::TooMuchDegradation`] if `losses` is more than `replicas - quorum`. The failed
-    /// domains could then each have a replica of the same base, and no quorum would be left.
-    ///
-    /// # Examples
-    ///
-    /// A base with 5 replicas can spare 2. So it survives a site with 2 of them, and two hosts with
-    /// 1 each:
-    ///
-    /// ```
-    /// use meta0::{Level, Rules};
-    ///
-    /// let rules = Rules::new(5)?;
-    /// assert_eq!((rules.cap(Level::Site), rules.cap(Level::Host)), (5, 5));
-    ///
-    /// let rules = rules.tolerating(Level::Site, 1)?.tolerating(Level::Host, 2)?;
-    /// assert_eq!((rules.cap(Level::Site), rules.cap(Level::Host)), (2, 1));
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub const fn tolerating(self, level: Level, losses: u16) -> Result<Self, RulesError> {
+    /// States a cap with which every base keeps its quorum if any `losses` domains of a level fail, unless
+    /// the stated caps guarantee this. It replaces the default cap, which can be tighter.
+    #[cfg(feature = "review")]
+    pub(crate) const fn tolerating(self, level: Level, losses: u16) -> Result<Self, RulesError> {
         if self.tolerated(level) >= losses {
             return Ok(self);
         }
@@ -390,28 +359,8 @@ impl Rules {
         self.at_most(level, self.spare_replicas() / losses)
     }
 
-    /// The number of domains of a level that can fail, whichever they are, while every base keeps
-    /// its quorum. The rules guarantee this for every mapping that keeps them. Default caps count
-    /// only in the rules [in force](Rules::in_force).
-    ///
-    /// A mapping can survive more than that, until the next plan.
-    /// [`CheckReport::tolerated`](crate::CheckReport::tolerated) returns the number for one
-    /// mapping.
-    ///
-    /// # Examples
-    ///
-    /// A base with 5 replicas can spare 2: those of one site, or those of two hosts:
-    ///
-    /// ```
-    /// use meta0::{Level, MinDist, Rules};
-    ///
-    /// let rules = Rules::new(5)?.min_dist(MinDist::HOST).at_most(Level::Site, 2)?;
-    /// assert_eq!(rules.tolerated(Level::Site), 1);
-    /// assert_eq!(rules.tolerated(Level::Host), 2);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub const fn tolerated(self, level: Level) -> u16 {
+    /// The number of domains of a level whose loss the stated caps make harmless.
+    pub(crate) const fn tolerated(self, level: Level) -> u16 {
         self.spare_replicas() / self.most_in(level)
     }
 
@@ -420,7 +369,7 @@ impl Rules {
         let mut smallest_cap = self.replicas();
         let mut level_index = 0;
         while level_index <= level.index() {
-            let cap = self.cap(Level::ALL[level_index]);
+            let cap = self.stated_cap(Level::ALL[level_index]);
             if cap < smallest_cap {
                 smallest_cap = cap;
             }
@@ -528,9 +477,8 @@ impl Rules {
         }
     }
 
-    /// The maximum number of replicas of a base in a domain of a level: the smallest cap that
-    /// applies, or `replicas` if there is none. Default caps count only in the rules
-    /// [in force](Rules::in_force). Even caps don't count, since they differ between domains.
+    /// The smallest cap that the stated rules set for a level, or `replicas` if they set none. A default
+    /// cap can be tighter: [`RulesInForce::cap`](crate::RulesInForce::cap) has the one that applies.
     ///
     /// # Examples
     ///
@@ -540,13 +488,13 @@ impl Rules {
     /// use meta0::{Level, MinDist, Rules};
     ///
     /// let rules = Rules::new(3)?.at_most(Level::Host, 2)?;
-    /// assert_eq!(rules.cap(Level::Host), 2);
-    /// assert_eq!(rules.min_dist(MinDist::HOST).cap(Level::Host), 1);
-    /// assert_eq!(rules.cap(Level::Site), 3);
+    /// assert_eq!(rules.stated_cap(Level::Host), 2);
+    /// assert_eq!(rules.min_dist(MinDist::HOST).stated_cap(Level::Host), 1);
+    /// assert_eq!(rules.stated_cap(Level::Site), 3);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
-    pub const fn cap(self, level: Level) -> u16 {
+    pub const fn stated_cap(self, level: Level) -> u16 {
         let mut smallest_cap = self.replicas();
         let mut rule_index = 0;
         while rule_index < CapRule::ALL.len() {

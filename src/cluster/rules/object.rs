@@ -79,6 +79,12 @@ pub(crate) struct AtMost {
     volume: Option<u16>,
 }
 
+impl AtMost {
+    pub(crate) const fn by_level(&self) -> [Option<u16>; 4] {
+        [self.site, self.rack, self.host, self.volume]
+    }
+}
+
 impl From<[Option<u16>; 4]> for AtMost {
     fn from([site, rack, host, volume]: [Option<u16>; 4]) -> Self {
         Self { site, rack, host, volume }
@@ -116,8 +122,7 @@ impl TryFrom<RulesObject> for Rules {
         let mut rules = Self { min_dist, level, spread, ..Self::new(replicas)? };
         rules = rules.degradation(degradation)?;
 
-        let caps = [at_most.site, at_most.rack, at_most.host, at_most.volume];
-        for (capped_level, cap) in Level::ALL.into_iter().zip(caps) {
+        for (capped_level, cap) in Level::ALL.into_iter().zip(at_most.by_level()) {
             if let Some(cap) = cap {
                 rules = rules.at_most(capped_level, cap)?;
             }

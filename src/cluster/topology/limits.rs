@@ -109,7 +109,7 @@ impl Topology {
 
     /// The cap of each domain of a level: its own or that of the rules, whichever is smaller.
     pub(crate) fn caps(&self, rules: Rules, level: Level) -> impl Fn(usize) -> u16 {
-        let level_cap = rules.cap(level);
+        let level_cap = rules.stated_cap(level);
         move |domain| match self.named_cap(rules, level, domain) {
             Some(named_cap) => named_cap.min(level_cap),
             None => level_cap,

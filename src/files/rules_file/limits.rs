@@ -167,7 +167,7 @@ impl RulesFile {
 
         // A volume has the cap 1 in all rules.
         for level in Rules::CAPPED_LEVELS {
-            let Some(cap) = NonZeroU16::new(rules.cap(level)) else { continue };
+            let Some(cap) = NonZeroU16::new(rules.stated_cap(level)) else { continue };
             if cap.get() >= rules.replicas() {
                 continue;
             }

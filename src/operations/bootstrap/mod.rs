@@ -57,14 +57,16 @@ mod layout;
 
 use std::borrow::Cow;
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use self::blocks::TableBuilder;
 use self::layout::lay_out;
-use crate::cluster::{Digits, Rules, Topology};
+use crate::cluster::{Digits, Level, Rules, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{Shares, Unsatisfiable};
+use crate::util::{Shown, first_few, plural};
 
 /// Options of [`PrefixMapping::bootstrap`]: the rules and the seed.
 ///
@@ -133,8 +135,8 @@ impl PrefixMapping {
     ///
     /// # Errors
     ///
-    /// [`BootstrapError`] if the topology can't satisfy the rules, or if a mapping has no room for
-    /// this many replicas.
+    /// [`BootstrapError`] if the topology can't satisfy the rules. Also if services that are down or have
+    /// the score 0 would allow tighter caps, unless they are [drained](Topology::drained).
     ///
     /// # Examples
     ///
@@ -155,9 +157,20 @@ impl PrefixMapping {
         digits: Digits,
         options: &BootstrapOptions,
     ) -> Result<Self, BootstrapError> {
+        let mapping =
+            Self::on_available(topology, digits, options).map_err(BootstrapError::Unsatisfiable)?;
+        reject_unready(topology, digits, options.rules)?;
+        Ok(mapping)
+    }
+
+    /// The bootstrap on the available services, whatever the others would allow.
+    pub(crate) fn on_available(
+        topology: &Topology,
+        digits: Digits,
+        options: &BootstrapOptions,
+    ) -> Result<Self, Unsatisfiable> {
         let topology = with_put_locked_drained(topology);
-        let shares =
-            Shares::new(&topology, digits, options.rules).map_err(BootstrapError::Unsatisfiable)?;
+        let shares = Shares::new(&topology, digits, options.rules)?;
         let replicas = usize::from(options.rules.replicas());
 
         let segments = lay_out(&topology, &shares);
@@ -167,6 +180,31 @@ impl PrefixMapping {
         let names = topology.services().iter().map(|service| service.address().into()).collect();
         Ok(with_evident_digits(Self::from_table(digits, names, replicas, table)))
     }
+}
+
+/// Fails if services that aren't ready would allow tighter caps. OpenIO registers a new service with the
+/// score 0, so a first mapping could otherwise put all replicas into the rack that was unlocked first.
+pub(crate) fn reject_unready(
+    topology: &Topology,
+    digits: Digits,
+    rules: Rules,
+) -> Result<(), BootstrapError> {
+    let is_unready = |&service: &ServiceIndex| topology.at(service).is_unready();
+    let unready: Vec<_> = topology.by_location().iter().copied().filter(is_unready).collect();
+    if unready.is_empty() {
+        return Ok(());
+    }
+    let topology = with_put_locked_drained(topology);
+    let now = rules.in_force(&topology, digits);
+    let ready = rules.in_force(&topology.with_each(&unready, Service::ready), digits);
+    let Some(level) = ready.tighter_level(now) else { return Ok(()) };
+    let addresses = unready.iter().map(|&service| topology.at(service).address().to_owned());
+    Err(BootstrapError::NotReady {
+        services: addresses.sorted().collect(),
+        level,
+        cap: now.to_rules().most_in(level),
+        possible: ready.to_rules().most_in(level),
+    })
 }
 
 /// Rotates the rows by one base, if the mapping looks like one with fewer digits.
@@ -199,4 +237,26 @@ pub enum BootstrapError {
     /// The topology can't satisfy the rules. The field has the proof.
     #[error(transparent)]
     Unsatisfiable(Unsatisfiable),
+
+    /// Services that are down or have the score 0 would keep the replicas further apart. Start and
+    /// unlock them, or [drain](Topology::drained) them.
+    #[error(
+        "one {level} would get {cap} replicas of a base instead of {possible}, since {} {} down or {} \
+         the score 0 ({})",
+        plural(services.len(), "service"),
+        if services.len() == 1 { "is" } else { "are" },
+        if services.len() == 1 { "has" } else { "have" },
+        first_few(services.iter().map(|name| Shown(name)), 3)
+    )]
+    #[non_exhaustive]
+    NotReady {
+        /// The addresses of these services, ascending.
+        services: Vec<String>,
+        /// The coarsest level whose cap they would tighten.
+        level: Level,
+        /// Its cap without them.
+        cap: u16,
+        /// Its cap with them.
+        possible: u16,
+    },
 }

@@ -135,6 +135,8 @@ impl Task<'_> {
         }
 
         let lacks_replica = kept_replicas < usize::from(self.replicas);
-        lacks_replica && self.caps.allows(&kept_places.iter().copied(), self.topology.place(new))
+        // Only the second step knows which replicas lack room under the bare caps.
+        let caps = self.bare.as_ref().unwrap_or(&self.caps);
+        lacks_replica && caps.allows(&kept_places.iter().copied(), self.topology.place(new))
     }
 }

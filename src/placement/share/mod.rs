@@ -1,6 +1,7 @@
 //! Fair shares: the number of bases that each service and each domain should hold.
 //!
 //! 1. The caps and maximum loads give each domain its [`Room`]. Too little room is an error.
+//!    If a limit has loosened the caps, the bare ones are [preferred](super::preferred_caps).
 //! 2. Water [`filling`](super::filling) divides the replicas among the services, within this room.
 //! 3. The share of a domain is the sum of its parts.
 //! 4. A share, rounded down and up, is a [`Band`].
@@ -14,6 +15,8 @@ use std::fmt;
 
 use super::band::Band;
 use super::filling::fair_shares;
+use super::in_force::RulesInForce;
+use super::preferred_caps::Supply;
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
 use crate::util::{Brief, debug_struct, each_brief};
@@ -25,6 +28,9 @@ use crate::util::{Brief, debug_struct, each_brief};
 /// maximum load doesn't allow a domain or service its part, the others share the surplus in the same
 /// proportions (max-min fairness, also called water filling). With [`Rules::level`], the domains of
 /// this level first get equal parts. The share of a domain is the sum of the shares of its services.
+///
+/// If a limit leaves too little room under the [bare caps](RulesInForce::bare_cap), the domains are
+/// filled under these caps first. Only the rest is divided under the looser ones.
 ///
 /// Shares are exact fractions. All operations use them, so a mapping that one of them calls balanced
 /// is balanced for all.
@@ -65,6 +71,8 @@ pub struct Shares {
     max_loads: Vec<u64>,
     pub(super) bases: u64,
     tolerance: Tolerance,
+    /// Whether a limit has loosened the cap of each level.
+    is_loosened: [bool; 4],
     /// The replicas that the available services lack room for, and that stay elsewhere.
     pub(super) absent: u64,
     /// `None` unless held services have their loads as shares.
@@ -75,7 +83,8 @@ impl fmt::Debug for Shares {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shares {
             services: Brief(services), domains: each_brief(domains), max_loads: Brief(max_loads),
-            bases, tolerance, absent, held: held.as_ref().map(|held| Brief(&held.services)),
+            bases, tolerance, is_loosened, absent,
+            held: held.as_ref().map(|held| Brief(&held.services)),
         }}
     }
 }
@@ -91,19 +100,30 @@ impl Shares {
     /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
     /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
-        Self::without_absent(topology, digits, rules.in_force(topology, digits), 0)
+        Self::under(topology, digits, rules.in_force(topology, digits))
     }
 
-    /// The shares if `absent` replicas stay outside the available services. The rules are those in force.
+    /// The same for rules that are already in force.
+    pub(crate) fn under(
+        topology: &Topology,
+        digits: Digits,
+        rules: RulesInForce,
+    ) -> Result<Self, Unsatisfiable> {
+        Self::without_absent(topology, digits, rules, 0)
+    }
+
+    /// The shares if `absent` replicas stay outside the available services.
     pub(crate) fn without_absent(
         topology: &Topology,
         digits: Digits,
-        rules: Rules,
+        in_force: RulesInForce,
         absent: u64,
     ) -> Result<Self, Unsatisfiable> {
+        let rules = in_force.to_rules();
         let bases = digits.count() as u64;
         let room = Room::for_bases(topology, rules, bases);
         let total = replicas_to_share(topology, digits, rules, &room, absent)?;
+        let room = room.preferring_bare_caps(Supply { topology, bases, replicas: total }, in_force);
         let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
         debug_assert_eq!(
@@ -118,11 +138,15 @@ impl Shares {
             Vec::new()
         };
         let tolerance = Tolerance::default();
-        Ok(Self { services, domains, max_loads, bases, tolerance, absent, held: None })
+        let is_loosened = in_force.loosened_caps().map(|cap| cap.is_some());
+        Ok(Self { services, domains, max_loads, bases, tolerance, is_loosened, absent, held: None })
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
     /// shares stay the same. Defaults to 0.
+    ///
+    /// The domains of a level whose cap a limit has loosened get no tolerance, nor do the services whose
+    /// share is their maximum load then. These loads decide how many bases exceed the [bare cap](RulesInForce::bare_cap).
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;
@@ -152,8 +176,12 @@ impl Shares {
 
     /// The band of one service. It ends at the maximum load of the service at the latest.
     pub(crate) fn service_band(&self, service: ServiceIndex) -> Band {
-        let mut band = self.band(self.services[service.index()]);
+        let share = self.services[service.index()];
+        let mut band = band(share, self.tolerance);
         if let Some(&max_load) = self.max_loads.get(service.index()) {
+            if self.is_loosened.contains(&true) && share == Ratio::whole(max_load) {
+                band.floor = max_load;
+            }
             band.ceil = band.ceil.min(max_load);
             // A held service can be above its maximum load.
             band.floor = band.floor.min(max_load);
@@ -167,13 +195,15 @@ impl Shares {
         &self,
         level: Level,
     ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
-        self.domains(level).iter().map(|&share| self.band(share))
+        let tolerance =
+            if self.is_loosened[level.index()] { Tolerance::ZERO } else { self.tolerance };
+        self.domains(level).iter().map(move |&share| band(share, tolerance))
     }
+}
 
-    fn band(&self, share: Ratio) -> Band {
-        let (floor, ceil) = self.tolerance.widen(share);
-        Band { floor, ceil }
-    }
+fn band(share: Ratio, tolerance: Tolerance) -> Band {
+    let (floor, ceil) = tolerance.widen(share);
+    Band { floor, ceil }
 }
 
 /// The number of replicas that the available services share. Fails if they lack room for them.

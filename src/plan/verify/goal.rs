@@ -4,11 +4,11 @@ use std::borrow::Cow;
 
 use super::waves::SafetyCheck;
 use super::{Verified, VerifyError};
-use crate::check::{BreachKind, CheckOptions};
+use crate::check::BreachKind;
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange, distinct};
 use crate::options::RebalanceOptions;
-use crate::placement::Shares;
+use crate::placement::{RulesInForce, Shares};
 use crate::plan::{Plan, Proof};
 use crate::proof::{Budget, CertificateError, DOMAIN_WEIGHT, Goal, Terms};
 use crate::util::{Lists, MappingIndex, Place, PlanIndex};
@@ -38,14 +38,14 @@ impl GoalCheck<'_> {
         let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
         check_put_locked(goal, &topology)?;
-        let shares = goal.shares(before, &topology, Some(self.plan.settings.shares));
+        let rules = RulesInForce::stored(goal.rules(), self.plan.settings.bare_caps);
+        let shares = goal.shares(before, &topology, rules, Some(self.plan.settings.shares));
         let shares = shares.map_err(CertificateError::Unsatisfiable)?;
         let terms = Terms::new((before, places.clone()), &topology, &shares, goal)?;
 
         self.check_receivers(&topology, &terms)?;
         self.check_fixed_bases(&terms)?;
-        let options = CheckOptions::new(goal.rules()).tolerance(goal.tolerance());
-        let report = self.after.check(&topology, &options);
+        let report = self.after.check_under(&topology, rules, goal.tolerance());
         // The search takes a pass over both mappings, so it runs only if there is a duplicate.
         if report.count(BreachKind::Duplicate) > 0 {
             self.check_duplicates()?;

@@ -17,6 +17,10 @@ impl Task<'_> {
     pub(crate) fn solve_decommission(&self, survey: Survey<'_>) -> Solution {
         let fixed = survey.fixed_loads.clone();
         let solution = self.solve(survey);
+        // Beside a limit, the bands of domains keep bases within the bare caps.
+        if self.bare.is_some() {
+            return solution;
+        }
         let first = Outcome::new(self, &fixed, &solution);
         let Some(fullest) = first.fullest_receiver() else { return solution };
         if !first.may_relieve(fullest) {

@@ -65,7 +65,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
-use crate::placement::{Held, ShareKind, Shares, Unsatisfiable};
+use crate::placement::{Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::{Brief, Limit, Shown, Written, debug_struct};
 
@@ -239,9 +239,11 @@ impl Certificate {
     ) -> Result<i128, CertificateError> {
         let (mapping, places) = mapping.located(topology);
         let topology = goal.drained(&mapping, topology)?;
-        let goal = &goal.clone().in_force((&mapping, &places), &topology);
-        let shares =
-            goal.shares(&mapping, &topology, None).map_err(CertificateError::Unsatisfiable)?;
+        let rules = goal.rules_in_force((&mapping, &places), &topology);
+        let goal = &goal.clone().stating(rules);
+        let shares = goal
+            .shares(&mapping, &topology, rules, None)
+            .map_err(CertificateError::Unsatisfiable)?;
         let potentials = self.potentials(&topology)?;
         let terms = Terms::new((&mapping, places), &topology, &shares, goal)?;
         Ok(terms.bound(&potentials, None))
@@ -303,11 +305,11 @@ impl Goal {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
+        rules: RulesInForce,
         stored: Option<ShareKind>,
     ) -> Result<Shares, Unsatisfiable> {
         let digits = mapping.digits();
-        let rules = self.rules();
-        let shares = match Shares::new(topology, digits, rules) {
+        let shares = match Shares::under(topology, digits, rules) {
             Ok(shares) => shares,
             Err(proof) => match terms::absent_replicas(mapping, topology, self) {
                 Ok(absent) if absent > 0 => {
@@ -321,7 +323,8 @@ impl Goal {
         let held = match self {
             Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[]),
             Self::Decommission { services, options } => {
-                Held::new(mapping, topology, &options.hold, services)
+                let held = Held::new(mapping, topology, &options.hold, services);
+                if rules.bare().is_some() { held.with_overloaded(services) } else { held }
             }
         };
         Ok(shares.choose(&held, rules, stored))

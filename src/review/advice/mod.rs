@@ -117,7 +117,7 @@ impl Trial<'_> {
 impl<'a> Case<'a> {
     /// The review with all its drawbacks and its advice.
     pub(super) fn review(&self) -> Result<Review, Box<Refusal>> {
-        let review = self.settle().map_err(|error| self.refuse(error))?;
+        let review = self.assess().map_err(|error| self.refuse(error))?;
         let mut review = self.with_notes(review);
         let mut drawbacks = review.drawbacks.clone();
         for drawback in &mut drawbacks {
@@ -130,13 +130,24 @@ impl<'a> Case<'a> {
             if can_wait || has_advice {
                 continue;
             }
-            match self.safest_trial(&review, drawback, proposals) {
-                Ok(trial) => {
-                    let advice = trial.into_advice(Some(drawback));
-                    review.advice.push(price::with_price(advice, &review));
+            // Room or safety: a person chooses, so both ways are advice.
+            let choices = match drawback.concern {
+                Concern::Room => proposals.into_iter().map(|proposal| vec![proposal]).collect(),
+                _ => vec![proposals],
+            };
+            let mut obstacle = None;
+            for proposals in choices {
+                match self.safest_trial(&review, drawback, proposals) {
+                    Ok(trial) => {
+                        let advice = trial.into_advice(Some(drawback));
+                        review.advice.push(price::with_price(advice, &review));
+                    }
+                    Err(reason) => obstacle = obstacle.or(reason),
                 }
-                Err(Some(obstacle)) if drawback.is_warning => drawback.obstacle = Some(obstacle),
-                Err(_) => {}
+            }
+            let is_advised = review.advice.iter().any(|advice| advice.concern == drawback.concern);
+            if drawback.is_warning && !is_advised {
+                drawback.obstacle = obstacle;
             }
         }
         Ok(Review { drawbacks, ..review }.ranked())
@@ -177,7 +188,7 @@ impl<'a> Case<'a> {
         mut proposal: Proposal,
     ) -> Result<Trial<'a>, String> {
         let case = self.with(&proposal.settings).ok_or("the settings contradict the rules")?;
-        let review = case.settle().map_err(|error| error.to_string())?;
+        let review = case.assess().map_err(|error| error.to_string())?;
         let promise = promise::Promise { case: self, drawback, proposal: &proposal };
         let Some(effect) = promise.achieved_effect(old, &review) else {
             return Err(promise.obstacle(old, &review));

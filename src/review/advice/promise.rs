@@ -48,7 +48,8 @@ impl Promise<'_> {
             Concern::Absent => case.empties_services(new),
             Concern::Limit => !new.plan.is_empty(),
             Concern::Unfinished if old.wish.is_check() => {
-                Problems::of(unheld_check(new)) < Problems::of(old_check)
+                // A hold can loosen the caps, so that an empty plan would seem to repair bases.
+                !new.plan.is_empty() && Problems::of(unheld_check(new)) < Problems::of(old_check)
             }
             Concern::Unfinished => Problems::of(new_check) < Problems::of(old_check),
             Concern::Lock => {

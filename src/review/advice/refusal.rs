@@ -7,7 +7,7 @@ use serde::{Serialize, Serializer};
 
 use super::{Advice, Trial, risks};
 use crate::cluster::InputError;
-use crate::operations::ReplaceError;
+use crate::operations::{BootstrapError, ReplaceError};
 use crate::review::case::Case;
 use crate::review::guards::Mistake;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
@@ -41,6 +41,9 @@ pub struct Refusal {
 pub enum ReviewError {
     /// An input or a name is wrong.
     Input(#[from] InputError),
+    /// A bootstrap would leave out services that [aren't ready](BootstrapError::NotReady).
+    NotReady(#[from] BootstrapError),
+
     /// The operation failed. This type has the errors of all operations.
     Operation(#[from] ReplaceError),
 }
@@ -199,7 +202,7 @@ impl<'a> Found<'a> {
 
 impl<'a> Case<'a> {
     /// The refusal for an error, with the remedies that give a plan.
-    pub(super) fn refuse(&self, error: ReplaceError) -> Box<Refusal> {
+    pub(super) fn refuse(&self, error: ReviewError) -> Box<Refusal> {
         let remedies = self.try_remedies(&error).into_best();
 
         let mut refusal = Refusal::new(error);
@@ -218,7 +221,7 @@ impl<'a> Case<'a> {
 
     /// Plans each remedy of an error. If a remedy ends in another error, tries it again together
     /// with each remedy of that error. The queue puts these combinations after all single remedies.
-    fn try_remedies(&self, error: &ReplaceError) -> Found<'_> {
+    fn try_remedies(&self, error: &ReviewError) -> Found<'_> {
         let mut queue = VecDeque::new();
         for settings in self.remedies(error) {
             queue.push_back(Candidate { settings, is_combined: false });
@@ -235,7 +238,7 @@ impl<'a> Case<'a> {
             let settings = candidate.settings;
             let Some(case) = self.with(&settings) else { continue };
             tries += 1;
-            match case.settle() {
+            match case.assess() {
                 Ok(review) if case.is_way_out(&settings, &review) => {
                     found.0.push(self.way_out(case, settings, review));
                 }
@@ -276,7 +279,7 @@ impl<'a> Case<'a> {
     }
 
     /// The settings that led to this case, each time with a remedy of its error.
-    fn combined(&self, settings: &[Setting], error: &ReplaceError) -> Vec<Vec<Setting>> {
+    fn combined(&self, settings: &[Setting], error: &ReviewError) -> Vec<Vec<Setting>> {
         let (mut remedies, others): (Vec<_>, Vec<_>) =
             self.remedies(error).into_iter().partition(|remedy| changes_cluster(remedy));
         // A user who changes the cluster can change it further, so these remedies come first.

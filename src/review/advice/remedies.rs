@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::refusal::ReviewError;
 use crate::cluster::{Level, MinDist, Rules, Service, Topology};
 use crate::impact::Harm;
-use crate::operations::{DecommissionError, ReplaceError};
+use crate::operations::{BootstrapError, DecommissionError, ReplaceError};
 use crate::placement::{Addition, Remedy, Unsatisfiable};
 use crate::planner::RebalanceError;
 use crate::review::Setting;
@@ -19,7 +20,18 @@ const FEW_SERVICES: usize = 64;
 
 impl Case<'_> {
     /// The alternatives that may end an error. Those that keep the rules come first.
-    pub(super) fn remedies(&self, error: &ReplaceError) -> Vec<Vec<Setting>> {
+    pub(super) fn remedies(&self, error: &ReviewError) -> Vec<Vec<Setting>> {
+        match error {
+            ReviewError::Operation(error) => self.operation_remedies(error),
+            ReviewError::NotReady(BootstrapError::NotReady { services, .. }) => {
+                let drain = Setting::Drain(self.whole_domains(services));
+                singles(self.unlockings().into_iter().chain([drain]))
+            }
+            ReviewError::NotReady(_) | ReviewError::Input(_) => Vec::new(),
+        }
+    }
+
+    fn operation_remedies(&self, error: &ReplaceError) -> Vec<Vec<Setting>> {
         match error {
             ReplaceError::Rebalance(RebalanceError::Unsatisfiable(proof))
             | ReplaceError::Decommission(DecommissionError::Unsatisfiable(proof)) => {
@@ -150,7 +162,7 @@ impl Case<'_> {
     /// The same case with caps that keep all harmless losses harmless. `None` if the rules have too
     /// few replicas for this.
     fn as_tolerant_as_now(&self) -> Option<Self> {
-        let mut rules = self.in_force(self.options.rules);
+        let mut rules = self.in_force(self.options.rules).to_rules();
         let mut topology = (*self.topology).clone();
         for harm in Harm::ALL {
             for level in Level::ALL {

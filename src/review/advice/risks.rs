@@ -129,7 +129,7 @@ fn broken_guarantee(
             format!("the cluster would survive the loss of fewer {level}s than the rules ask");
         return Some(Drawback::warning(Concern::QuorumLoss, text));
     }
-    let keeps_a_replica = refused.cap(level) < refused.replicas();
+    let keeps_a_replica = refused.stated_cap(level) < refused.replicas();
     let confined = new.exposure.exposed(level, Harm::Dead);
     if !keeps_a_replica || confined == 0 {
         return None;

@@ -15,7 +15,8 @@ impl Case<'_> {
     pub(super) fn full_and_locked(&self, review: &Review) -> Option<Drawback> {
         let Review { target, options, safety, .. } = review;
         target.put_locked().next()?;
-        let plain = Shares::new(target, self.mapping.digits(), safety.check_after.rules()).ok()?;
+        let plain =
+            Shares::under(target, self.mapping.digits(), safety.check_after.rules()).ok()?;
         let plain = plain.tolerance(options.tolerance);
 
         let mut names = Vec::new();
@@ -67,8 +68,19 @@ impl Case<'_> {
         }
 
         let held = first_few(names.iter().map(|name| Shown(name)), 4);
-        let note = Drawback::note(Concern::Hold, format!("the hold of {held} keeps loads uneven"));
-        let end = Proposal::new(self.in_rebalance(Setting::NoHold), "balances the loads");
+        let rules = review.rules();
+        let (harm, effect) = match rules.tighter_level(self.in_force(self.options.rules)) {
+            Some(level) => {
+                let cap = rules.cap(level);
+                (
+                    format!("leaves too little room for the default cap {level}={cap}"),
+                    "repairs the mapping",
+                )
+            }
+            None => ("keeps loads uneven".to_owned(), "balances the loads"),
+        };
+        let note = Drawback::note(Concern::Hold, format!("the hold of {held} {harm}"));
+        let end = Proposal::new(self.in_rebalance(Setting::NoHold), effect);
         Some(note.with_names(names).with_proposals([end]))
     }
 }

@@ -114,31 +114,22 @@ impl Case<'_> {
             }
             return drawback;
         }
-        let proposals = self.against_new_loss(&drawback, review);
-        drawback.with_proposals(proposals)
+        let proposal = self.backup_caps(&drawback, review);
+        drawback.with_proposals(proposal)
     }
 
-    /// What the default caps can't do against a loss that was harmless: spare single domains, as a
-    /// backup site needs, or use the room of held services.
-    fn against_new_loss(&self, drawback: &Drawback, review: &Review) -> Vec<Proposal> {
-        let Some(LossKind { level, harm, .. }) = drawback.loss else { return Vec::new() };
-        let rules = review.rules();
-        let mut settings = Vec::new();
-        if drawback.domain().is_some()
-            && let Ok((_, capped)) =
-                self.exposure().keeping_harmless(&self.topology, rules, level, harm)
-        {
-            settings.extend(Setting::named_caps(&self.topology, &capped));
-        }
-        let unheld = self.options.rules.in_force(&review.target, self.mapping.digits());
-        if !self.options.hold.is_empty() && unheld.most_in(level) < rules.most_in(level) {
-            settings.push(Setting::NoHold);
-        }
+    /// What the default caps can't do against the loss of a named domain that was harmless.
+    fn backup_caps(&self, drawback: &Drawback, review: &Review) -> Option<Proposal> {
+        let LossKind { level, harm, .. } = drawback.loss?;
+        drawback.domain()?;
+        let rules = review.rules().to_rules();
+        let (_, capped) =
+            self.exposure().keeping_harmless(&self.topology, rules, level, harm).ok()?;
         let effect = match harm {
             Harm::WithoutQuorum => "lets every base survive this loss",
             Harm::Dead => "keeps this loss from destroying data",
         };
-        settings.into_iter().map(|setting| Proposal::new([setting], effect)).collect()
+        Some(Proposal::new([Setting::named_caps(&self.topology, &capped)?], effect))
     }
 }
 

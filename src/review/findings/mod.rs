@@ -2,6 +2,7 @@
 
 mod caps;
 mod holds;
+mod limits;
 mod loads;
 mod locations;
 mod losses;
@@ -59,6 +60,12 @@ impl Case<'_> {
     /// Adds the other drawbacks to the review of this case.
     pub(super) fn with_notes(&self, mut review: Review) -> Review {
         let mut notes = Vec::from_iter(self.loose_cap(&review));
+        if notes.is_empty()
+            && let Some(note) = self.limits_in_the_way(&review)
+        {
+            review.share_reason(&note);
+            notes.push(note);
+        }
         notes.extend(self.high_load(&review));
         notes.extend(self.plan_notes(&review));
         notes.extend(self.gone());

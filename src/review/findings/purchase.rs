@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use itertools::Itertools;
 
 use crate::check::highest::FullDomain;
-use crate::cluster::{Digits, Level, Location, Ratio, Rules, Service, Topology};
-use crate::placement::Shares;
+use crate::cluster::{Digits, Level, Location, Ratio, Service, Topology};
+use crate::placement::{RulesInForce, Shares};
 
 /// The maximum number of domains in which a disk is tried, the fullest first. Each trial takes the
 /// fair shares of the whole cluster.
@@ -18,7 +18,7 @@ pub(super) fn best_purchase_first(
     domains: &[FullDomain],
     cluster: &Topology,
     digits: Digits,
-    rules: Rules,
+    rules: RulesInForce,
 ) -> Vec<FullDomain> {
     let mut domains = domains.to_vec();
     if domains.len() < 2 {
@@ -45,8 +45,8 @@ fn new_disk(domain: &FullDomain, cluster: &Topology) -> Option<Location> {
 }
 
 /// The highest fair share for a weight, in small parts of a replica. The room is its inverse.
-fn highest_share(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Ratio> {
-    let shares = Shares::new(cluster, digits, rules).ok()?;
+fn highest_share(cluster: &Topology, digits: Digits, rules: RulesInForce) -> Option<Ratio> {
+    let shares = Shares::under(cluster, digits, rules).ok()?;
     let for_weight = |(share, service): (&Ratio, &Service)| {
         Ratio::new(share.times(u16::MAX).floor(), service.weight().get().into())
     };

@@ -3,8 +3,8 @@
 use super::purchase::best_purchase_first;
 use crate::check::highest::FullDomain;
 use crate::check::{CheckReport, HighestLoad, ServiceLoad, UsableSpace};
-use crate::cluster::{Digits, Level, Ratio, Rules, Service, ServiceIndex, Topology};
-use crate::placement::Shares;
+use crate::cluster::{Digits, Level, Ratio, Service, ServiceIndex, Topology};
+use crate::placement::{RulesInForce, Shares};
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::Shown;
@@ -36,8 +36,8 @@ fn percent(ratio: Ratio) -> u64 {
 }
 
 impl Imbalance {
-    fn new(cluster: &Topology, digits: Digits, rules: Rules) -> Option<Self> {
-        let shares = Shares::new(cluster, digits, rules).ok()?;
+    fn new(cluster: &Topology, digits: Digits, rules: RulesInForce) -> Option<Self> {
+        let shares = Shares::under(cluster, digits, rules).ok()?;
         let share = |service: ServiceIndex| shares.services()[service.index()];
         let open = cluster.by_location().iter().filter(|&&at| cluster.at(at).is_available());
         let loads = open.map(|&service| (service, share(service).times(PARTS).floor()));
@@ -58,7 +58,7 @@ impl Imbalance {
         self.space.percent.times(100) > other.space.percent.times(100 + MIN_GAIN)
     }
 
-    fn is_due_to_max_loads(&self, cluster: &Topology, digits: Digits, rules: Rules) -> bool {
+    fn is_due_to_max_loads(&self, cluster: &Topology, digits: Digits, rules: RulesInForce) -> bool {
         let unlimited =
             cluster.with_each(cluster.by_location(), |service| service.with_max_load(None));
         Self::new(&unlimited, digits, rules).is_some_and(|other| other.has_clearly_more_space(self))
@@ -127,8 +127,21 @@ pub(in crate::review) fn more_even_loads(old: &Review, new: &Review) -> Option<S
 }
 
 /// The usable space at the fair shares of some rules.
-pub(super) fn fair_space(cluster: &Topology, digits: Digits, rules: Rules) -> Option<UsableSpace> {
+pub(super) fn fair_space(
+    cluster: &Topology,
+    digits: Digits,
+    rules: RulesInForce,
+) -> Option<UsableSpace> {
     Some(Imbalance::new(cluster, digits, rules)?.space)
+}
+
+/// The domains that fill up first at the fair shares of some rules.
+pub(super) fn fullest_place(
+    cluster: &Topology,
+    digits: Digits,
+    rules: RulesInForce,
+) -> Option<String> {
+    Imbalance::new(cluster, digits, rules)?.highest.place
 }
 
 impl Case<'_> {
@@ -181,10 +194,9 @@ impl Drawback {
         }
 
         // Either domains of different sizes get equal loads, or a cap limits a large domain. The shares
-        // for the whole cluster show which, since only the caps affect them. A degradation would move
-        // to another level, so the cap of its old level has to stay.
-        let level = rules.get_level();
-        let by_weight = rules.cluster_level().with_cap(level, rules.cap(level));
+        // for the whole cluster show which, since only the caps affect them.
+        let level = rules.to_rules().get_level();
+        let by_weight = rules.by_weight();
         let best = Imbalance::new(cluster, digits, by_weight)?;
         let promise = best.improvement_on(&current, cluster.has_weights(), best.space);
         let full = full_domain(cluster, digits, by_weight, &best.shares, best.unintended.lowest);
@@ -212,7 +224,7 @@ impl Drawback {
             .map(|service| cluster.at(service).address());
 
         let mut settings = vec![Setting::ClusterLevel];
-        if rules.cluster_level().cap(level) > rules.cap(level) {
+        if rules.to_rules().cluster_level().stated_cap(level) > rules.cap(level) {
             settings.push(Setting::level_caps([(level, Some(rules.cap(level)))]));
         }
         let note =
@@ -225,18 +237,18 @@ impl Drawback {
 fn full_domain(
     cluster: &Topology,
     digits: Digits,
-    rules: Rules,
+    rules: RulesInForce,
     shares: &Shares,
     service: ServiceIndex,
 ) -> Option<String> {
     Level::ALL.into_iter().find_map(|level| {
         let domain = cluster.domain_of(level, service)?;
-        let cap = cluster.caps(rules, level)(domain);
+        let cap = cluster.caps(rules.to_rules(), level)(domain).min(rules.bare_cap(level));
         let capacity = Ratio::whole(digits.count() as u64 * u64::from(cap));
-        if cap >= rules.replicas() || shares.domains(level)[domain] != capacity {
+        if cap >= rules.replicas() || shares.domains(level)[domain] < capacity {
             return None;
         }
-        if cap < rules.cap(level) {
+        if cap < rules.bare_cap(level) {
             return Some(format!("the cap {}={cap}", Shown(cluster.domains(level)[domain].name())));
         }
         Some(format!("the cap {level}={cap}"))

@@ -9,7 +9,7 @@ use crate::cluster::{Level, Rules, RulesError, Topology};
 use crate::impact::Harm;
 
 impl Exposure {
-    /// Adds caps to the rules in force, so that a plan keeps the losses of a level as harmless as they
+    /// Adds caps to rules that state those in force, so that a plan keeps the losses of a level as harmless as they
     /// are now. Returns the rules and the topology to plan with.
     ///
     /// If any domain can fail without this harm, the rules get a cap for the level. If only certain

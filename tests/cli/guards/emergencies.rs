@@ -223,7 +223,7 @@ fn the_cap_of_sites_is_given_up() {
 
     let report = run(NO_CAPS, 0);
     assert!(report.starts_with("OK, BUT the loss of one rack would stop 8 bases "), "{report}");
-    assert!(report.contains("\n  hint: --at-most site=auto,rack=auto,host=auto "), "{report}");
+    assert!(report.contains("\n  hint: --at-most site=auto,host=auto "), "{report}");
     run(&format!("{NO_CAPS} --strict --plan plan.json"), 1);
     // Whoever is handed the plan alone hears of it too.
     let verify = "plan verify plan.json --services s.json --mapping m.json";

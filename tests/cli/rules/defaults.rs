@@ -157,7 +157,12 @@ fn a_tiny_third_rack_does_not_take_the_room_unnoticed() {
         let warning = finding(&report, "room").unwrap();
         assert_eq!(hinted_options(warning), "--at-most rack=2");
         let (_, price) = warning["hint"].as_str().unwrap().split_once('\n').unwrap();
-        assert!(price.contains(" would stop ") && price.lines().count() == 1, "{price}");
+        let [price, accept] = price.lines().collect::<Vec<_>>()[..] else { panic!("{price}") };
+        assert!(
+            price.contains(" would stop ") && accept.starts_with("--at-most rack=1 "),
+            "{warning}"
+        );
+        assert_eq!(cluster.json(&format!("{command} --at-most rack=1"), 0)["finding"], "ok");
 
         let looser = cluster.json(&format!("{command} --at-most rack=2"), 0);
         assert!(looser["space_after"]["room"].as_f64() > Some(106.0), "{looser}");
@@ -215,4 +220,50 @@ fn a_plan_file_has_all_caps_in_force() {
         serde_json::from_slice(&fs::read(cluster.0.path().join("p.json")).unwrap()).unwrap();
     assert_eq!(plan["at_most"], json!({"site": 3, "rack": 2, "host": 7}));
     cluster.text("plan verify p.json", 0);
+}
+
+#[test]
+fn a_report_names_the_limit_that_costs_safety_and_its_hint_lifts_it() {
+    let cluster = Cluster::new(&racks(&[4, 3, 2]), "");
+    for (limits, cause, stopped) in
+        [("--max-load 127", "the maximum loads", 2), ("--drain h8 --hold h7", "the holds", 110)]
+    {
+        let report = cluster.json(&format!("rebalance {limits}"), 0);
+        assert_eq!(report["losses"]["levels"][0]["bases"], stopped, "{report}");
+        let warning = finding(&report, "quorum_loss").unwrap()["text"].as_str().unwrap();
+        assert!(warning.contains(cause) && warning.ends_with(" rack=1"), "{warning}");
+    }
+    let report = cluster.json("rebalance --max-load 127", 0);
+    assert_eq!(hinted_options(finding(&report, "quorum_loss").unwrap()), "--max-load 128");
+}
+
+#[test]
+fn check_advises_no_repair_that_a_hold_prevents() {
+    let cluster = Cluster::new(&racks(&[2, 2, 1]), "--at-most rack=2");
+    fs::write(cluster.0.path().join("r.json"), r#"{"held": ["h4"]}"#).unwrap();
+    let report = cluster.json("check --rules r.json", 1);
+    let [advice] = report["advice"].as_array().unwrap().as_slice() else { panic!("{report}") };
+    assert_eq!((&advice["concern"], &advice["moves"]), (&json!("hold"), &json!(102)));
+    // The hold is in the file, so no option can be left out.
+    let text = cluster.text("rebalance --rules r.json", 0);
+    assert!(text.contains("hint: `meta0 rules --rules r.json --remove h4 -o r.json` "), "{text}");
+}
+
+#[test]
+fn a_bootstrap_waits_for_the_racks_that_are_still_locked() {
+    let rows =
+        (0..6).map(|host| format!("10.0.0.{host}:1,r{}.h{host}.d,{}", host / 2, 4 - host.min(4)));
+    let (folder, _) = folder_with("s", &format!("address,location,score\n{}\n", rows.format("\n")));
+    let bootstrap = |options| {
+        let mut command = meta0(&format!("bootstrap --services s --digits 1 -o m.json {options}"));
+        command.current_dir(&folder);
+        command
+    };
+    let error = complaint(&mut bootstrap(""), 1);
+    assert!(error.contains("`openio cluster unlock meta1 10.0.0.4:1 10.0.0.5:1`"), "{error}");
+    assert!(
+        error.contains("hint: --drain r2 ") && !folder.path().join("m.json").exists(),
+        "{error}"
+    );
+    answer(&mut bootstrap("--drain r2"), 0);
 }

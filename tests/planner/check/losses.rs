@@ -3,9 +3,9 @@
 use itertools::Itertools;
 use meta0::{Base, BootstrapOptions, CheckOptions, Level, PrefixMapping, Topology};
 
+use crate::default_caps;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all_core, instances, satisfiable};
-use crate::notation;
 
 /// The bases that have no quorum after the loss of some domains, for any choice of these domains.
 fn left_without_quorum(
@@ -56,7 +56,7 @@ fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
     for_all_core(1_000, instances(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         for (level, losses) in Level::ALL.into_iter().cartesian_product(1..=2) {
-            let Ok(rules) = rules.tolerating(level, losses) else {
+            let Some(rules) = default_caps::tolerating(rules, level, losses) else {
                 assert!(losses > rules.replicas() - rules.quorum());
                 continue;
             };
@@ -71,14 +71,4 @@ fn a_bootstrap_survives_the_losses_that_its_rules_tolerate() {
         }
     });
     figures::coverage("bootstrapped", bootstrapped);
-}
-
-/// With one more replica in a rack, the loss of this rack would stop the base.
-#[test]
-fn rules_that_tolerate_one_loss_have_the_largest_possible_cap() {
-    for replicas in 3..=9 {
-        let rules = notation::rules(replicas, 1).tolerating(Level::Rack, 1).unwrap();
-        let survivors = replicas - (rules.cap(Level::Rack) + 1);
-        assert!(survivors < rules.quorum(), "{rules}");
-    }
 }

@@ -129,11 +129,11 @@ proptest! {
     fn a_cap_is_the_smallest_of_all_rules_and_at_least_one(rules in any_rules()) {
         let Ok(rules) = rules else { return Err(TestCaseError::reject("invalid rules")) };
         for level in Level::ALL {
-            let cap = rules.cap(level);
+            let cap = rules.stated_cap(level);
             prop_assert_eq!(usize::from(cap), domains::cap(rules, level), "{}", level);
             prop_assert!((1..=rules.replicas()).contains(&cap), "{}", level);
         }
-        prop_assert_eq!(rules.cap(Level::Volume), 1);
+        prop_assert_eq!(rules.stated_cap(Level::Volume), 1);
         prop_assert!(rules.degradation_cap().is_none_or(|cap| cap > 0));
     }
 

@@ -6,8 +6,8 @@
 //!
 //! [Ordinary](Instance::ordinary) instances have none of these corners.
 //!
-//! The rules state every cap, since the judges take them as they are. The properties of the four
-//! operations ask for [default rules](strategy::Instances::mostly_default) too.
+//! The rules state every cap. Most properties
+//! ask for [default rules](strategy::Instances::mostly_default) too.
 //!
 //! Tests get their instances from [`for_all`]. A failure prints its [`Instance`] as code, which can
 //! be pasted into a new test.

@@ -7,6 +7,7 @@ use itertools::iproduct;
 use meta0::{Level, PrefixMapping, Rules, Service, Topology};
 
 use crate::domains::{self, NamedCaps};
+use crate::notation;
 
 const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
 
@@ -27,11 +28,6 @@ pub(crate) fn held<'a>(
     names.map(|name| (name.to_owned(), mapping.managed_bases(name).count())).collect()
 }
 
-/// The rules of a check, and of a rebalance that neither drains nor holds.
-pub(crate) fn of_mapping(mapping: &PrefixMapping, topology: &Topology, rules: Rules) -> Rules {
-    in_force(topology, mapping.num_bases(), rules, &held(mapping, topology, []))
-}
-
 /// The rules with all caps stated. Drained services must be unavailable.
 pub(crate) fn in_force(
     topology: &Topology,
@@ -39,11 +35,43 @@ pub(crate) fn in_force(
     rules: Rules,
     staying: &Staying,
 ) -> Rules {
-    best(rules, |capped| fits(topology, bases, capped, staying))
+    best(following(topology, rules), |capped| fits(topology, bases, capped, staying))
+}
+
+/// The caps without limits: each service that may have a replica has room for every base.
+pub(crate) fn bare(topology: &Topology, bases: usize, rules: Rules, staying: &Staying) -> Rules {
+    let unlimited = |(name, &load): (&String, &usize)| {
+        let is_listed = topology.find(name).is_some();
+        (name.clone(), if is_listed && load > 0 { bases } else { load })
+    };
+    let services = topology.services().iter().map(|service| service.clone().with_max_load(None));
+    let topology = notation::with_services(topology, services);
+    in_force(&topology, bases, rules, &staying.iter().map(unlimited).collect())
+}
+
+/// Whether the rules state the caps of all levels.
+pub(crate) fn are_stated(rules: Rules) -> bool {
+    LEVELS.into_iter().all(|level| rules.get_at_most(level).is_some())
+}
+
+/// A level whose domains are those of the level above it has the cap that is stated there.
+pub(crate) fn following(topology: &Topology, mut rules: Rules) -> Rules {
+    let services: Vec<_> = topology.services().iter().collect();
+    for [above, level] in [[Level::Site, Level::Rack], [Level::Rack, Level::Host]] {
+        if let (Some(cap), None) = (rules.get_at_most(above), rules.get_at_most(level))
+            && domains::group(&services, above) == domains::group(&services, level)
+        {
+            rules = rules.at_most(level, cap).unwrap();
+        }
+    }
+    rules
 }
 
 /// The best of the caps that `fits` accepts.
 pub(crate) fn best(rules: Rules, fits: impl Fn(Rules) -> bool) -> Rules {
+    if are_stated(rules) {
+        return rules;
+    }
     let replicas = rules.replicas();
     let [sites, racks, hosts] =
         LEVELS.map(|level| rules.get_at_most(level).map_or(1..=replicas, |cap| cap..=cap));
@@ -107,4 +135,23 @@ impl Space<'_> {
         let max_load = service.max_load().map_or(usize::MAX, |load| load.get() as usize);
         load.unwrap_or(self.bases).min(max_load)
     }
+}
+
+/// States the cap with which every base survives some losses, unless the rules guarantee this already.
+/// `None` if they have too few replicas.
+pub(crate) fn tolerating(rules: Rules, level: Level, losses: u16) -> Option<Rules> {
+    if tolerated(rules, level) >= losses {
+        return Some(rules);
+    }
+    rules.at_most(level, (rules.replicas() - 1) / 2 / losses).ok()
+}
+
+/// The losses of a level that the stated caps make harmless.
+fn tolerated(rules: Rules, level: Level) -> u16 {
+    (rules.replicas() - 1) / 2 / u16::try_from(most_in(rules, level)).unwrap()
+}
+
+/// The smallest cap of a level and of those above it.
+pub(crate) fn most_in(rules: Rules, level: Level) -> usize {
+    Level::ALL[..=level.index()].iter().map(|&outer| domains::cap(rules, outer)).min().unwrap()
 }

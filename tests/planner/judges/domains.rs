@@ -125,3 +125,9 @@ fn the_smallest_cap_of_a_level_counts() {
     assert_eq!(caps(rules.at_most(Level::Rack, 1).unwrap()), [4, 1, 1, 1]);
     assert_eq!(caps(rules.degradation(2).unwrap()), [4, 1, 1, 1]);
 }
+
+/// The topology in which the services that are down or have the score 0 are drained, as a bootstrap needs it.
+pub(crate) fn without_unready(topology: &Topology) -> Topology {
+    let unready = topology.services().iter().filter(|service| !is_available(service));
+    topology.drained_named(unready.map(Service::address)).unwrap()
+}

@@ -12,11 +12,13 @@
 //! | [`oracle`] | What is the best result of a plan? It solves a textbook [`flow`]. |
 //! | [`sites`] | How few copies between sites are enough? It solves a [`flow`] too. |
 //! | [`fullest`] | How low can the highest load be? It solves a [`flow`] too. |
+//! | [`excess`] | How few replicas have to exceed the bare caps? It solves a [`flow`] too. |
 //! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 
 pub(crate) mod bands;
 pub(crate) mod default_caps;
 pub(crate) mod domains;
+pub(crate) mod excess;
 pub(crate) mod exhaustive;
 pub(crate) mod flow;
 pub(crate) mod fullest;

@@ -1,5 +1,6 @@
 //! Where replicas belong: fair shares, and the rules that all operations obey.
 
+mod bare_caps;
 mod max_load;
 mod put_locked;
 mod remedy;

@@ -53,7 +53,7 @@ fn locations(addition: &Addition, rules: Rules) -> Vec<Location> {
     let mut locations = Vec::new();
     for service in 0..addition.services {
         let mut tokens: Vec<String> = parent.iter().copied().map(str::to_owned).collect();
-        tokens.push(format!("new{}", service / usize::from(rules.cap(addition.level))));
+        tokens.push(format!("new{}", service / usize::from(rules.stated_cap(addition.level))));
         tokens.extend((depth + 1..Level::ALL.len()).map(|level| format!("n{level}-{service}")));
         locations.push(Location::new(tokens).unwrap());
     }
@@ -74,7 +74,7 @@ fn one_step_smaller(remedy: &Remedy, rules: Rules) -> Option<Remedy> {
             let mut fewer = additions.clone();
             let last = fewer.last_mut()?;
             last.services -= 1;
-            last.count = last.services.div_ceil(rules.cap(last.level).into());
+            last.count = last.services.div_ceil(rules.stated_cap(last.level).into());
             Some(Remedy::Services(fewer))
         }
         _ => None,

@@ -15,7 +15,7 @@ use crate::notation::{self, mapping, rebalancing, topology};
 #[test]
 fn the_inverse_of_a_plan_restores_the_mapping() {
     let mut judged = 0;
-    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let plans = plans(&instance, seed);
         let Instance { topology, mapping, .. } = instance;
         let uses_service_ids = mapping.resolve(&topology) != mapping;
@@ -56,7 +56,7 @@ fn a_plan_fits_a_mapping_that_has_only_some_of_its_service_ids() {
 
 #[test]
 fn the_counts_of_a_plan_match_its_changes() {
-    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         for plan in plans(&instance, seed) {
             let moves = plan.changes().filter(|change| change.to.is_some());
             let moves_by_base = moves.map(|change| change.base).counts();
@@ -91,7 +91,7 @@ fn a_plan_prints_its_counts() {
 
 #[test]
 fn a_diff_leads_from_one_mapping_to_the_other() {
-    for_all(500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let plans = plans(&instance, seed);
         let Instance { topology, mapping, .. } = instance;
         let before = mapping.resolve(&topology);

@@ -74,28 +74,32 @@ fn decommissions(instance: &Instance, held: &[&str], seed: u64) -> Vec<Plan> {
 #[test]
 fn a_written_plan_is_read_back_unchanged() {
     let mut compared = 0;
-    for_all(800, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        for plan in plans_of_every_kind(&instance, seed) {
-            let text = plan.to_json();
-            let read = Plan::from_json(&text).unwrap();
-            assert_eq!(read, plan, "{text}");
-            assert_eq!(read.to_json(), text);
+    for_all(
+        800,
+        satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY),
+        |instance, seed| {
+            for plan in plans_of_every_kind(&instance, seed) {
+                let text = plan.to_json();
+                let read = Plan::from_json(&text).unwrap();
+                assert_eq!(read, plan, "{text}");
+                assert_eq!(read.to_json(), text);
 
-            // A `Value` has its keys in another order, and is read by another reader.
-            let value = serde_json::to_value(&plan).unwrap();
-            assert_eq!(serde_json::from_value::<Plan>(value.clone()).unwrap(), plan);
-            assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), value);
-            assert_eq!(Plan::read_json(value.to_string().as_bytes()).unwrap(), plan);
-            compared += 1;
-        }
-    });
+                // A `Value` has its keys in another order, and is read by another reader.
+                let value = serde_json::to_value(&plan).unwrap();
+                assert_eq!(serde_json::from_value::<Plan>(value.clone()).unwrap(), plan);
+                assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), value);
+                assert_eq!(Plan::read_json(value.to_string().as_bytes()).unwrap(), plan);
+                compared += 1;
+            }
+        },
+    );
     figures::coverage("compared", compared);
 }
 
 #[test]
 fn a_plan_from_a_file_verifies_and_applies_like_the_original() {
     let mut judged = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         for plan in plans_of_every_kind(&instance, seed) {
             if plan.goal().is_none() {
@@ -153,9 +157,13 @@ fn keys_are_written_in_a_fixed_order() {
         seen_keys.extend(keys);
     };
     assert_order(crate::ordinary::decommission_without_domain_bands());
-    for_all(200, satisfiable(Size::SMALL).with_rare(&[11, 62]), |instance, seed| {
-        plans_of_every_kind(&instance, seed).into_iter().for_each(&mut assert_order);
-    });
+    for_all(
+        200,
+        satisfiable(Size::SMALL).mostly_default().with_rare(&[11, 62]),
+        |instance, seed| {
+            plans_of_every_kind(&instance, seed).into_iter().for_each(&mut assert_order);
+        },
+    );
     for key in all_keys {
         figures::coverage(key, usize::from(seen_keys.contains(key)));
     }

@@ -43,7 +43,7 @@ impl HalfDone<'_> {
 /// Mappings in which a base names a service twice are skipped: `progress.rs` has a test for them.
 pub(super) fn for_all_half_done(instances: u32, mut test: impl FnMut(&HalfDone<'_>)) {
     let mut cases = 0;
-    for_all(instances, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(instances, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let plans = plans(&instance, seed);
         let topology = &instance.topology;
         let before = &instance.mapping;

@@ -87,7 +87,7 @@ fn assert_only_foreign_base(base: Base, progress: &Progress, case: &HalfDone<'_>
 #[test]
 fn each_completed_wave_is_found_although_a_base_names_a_service_twice() {
     let mut states = 0;
-    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
         if !names_a_service_twice(&before) {

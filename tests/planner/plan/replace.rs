@@ -43,7 +43,7 @@ fn two_hosts() -> RebalanceOptions {
 fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
     let mut planned = 0;
     let mut minimal = 0;
-    for_all(4_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(4_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Some(Replacement { topology, old }) = Replacement::choose(&instance, seed) else {
             return;
         };
@@ -77,7 +77,7 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
 #[test]
 fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
     let mut planned = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Some(Replacement { topology, old }) = Replacement::choose(&instance, seed) else {
             return;
         };
@@ -211,7 +211,7 @@ fn a_refused_replacement_names_its_cause() {
 #[test]
 fn the_option_only_moves_just_the_replicas_of_the_old_service() {
     let mut planned = 0;
-    for_all(2_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(2_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Some(Replacement { topology, old }) = Replacement::choose(&instance, seed) else {
             return;
         };

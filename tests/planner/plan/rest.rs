@@ -173,7 +173,7 @@ fn the_goal_of_a_rest_has_only_the_remaining_moves_and_bases() {
 
 #[test]
 fn the_two_parts_of_a_split_plan_add_up_to_the_plan() {
-    for_all(500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let plans = plans(&instance, seed);
         let before = instance.mapping.resolve(&instance.topology);
         for plan in plans {

@@ -94,7 +94,7 @@ fn replay<'a>(
 fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiver() {
     let mut local_copies = 0;
     let mut remote_copies = 0;
-    for_all(200, satisfiable(Size::SMALL).with_rare(&[12]), |instance, _| {
+    for_all(200, satisfiable(Size::SMALL).mostly_default().with_rare(&[12]), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
         let plan = before.rebalance(cluster, &rebalancing(instance.rules)).unwrap();
@@ -142,7 +142,7 @@ fn a_copy_comes_from_the_service_that_leaves_or_else_from_the_site_of_its_receiv
 /// Only the first copy of a base into a new site may lack a peer in this site.
 #[test]
 fn a_replica_that_can_send_a_local_copy_does_not_leave_first() {
-    for_all(4_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(4_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let cluster = &instance.topology;
         let before = instance.mapping.resolve(cluster);
         let plan = before.rebalance(cluster, &rebalancing(instance.rules)).unwrap();

@@ -24,7 +24,7 @@ type Rows<'a> = BTreeMap<Base, Vec<&'a str>>;
 #[track_caller]
 pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     let Instance { topology, mapping, rules, .. } = instance;
-    let kept = Kept::of(plan, mapping, topology);
+    let kept = Kept::of(plan, mapping, topology, instance.rules);
     let caps = Caps::beside(topology, mapping.digits(), *rules, plan.drained(), &kept);
     let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
     let before = mapping.resolve(topology);
@@ -70,7 +70,7 @@ fn as_sets(rows: Rows<'_>) -> Vec<BTreeSet<&str>> {
 
 #[test]
 fn waves_are_safe_with_and_without_a_limit_per_service() {
-    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let limit = usize::try_from(1 + seed % 3).unwrap();
         for plan in plans(&instance, seed) {
             assert_waves_are_safe(&instance, &plan);
@@ -108,7 +108,7 @@ fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
 #[test]
 fn bases_without_a_quorum_start_before_all_others() {
     let mut missed_waves = 0;
-    for_all(1_500, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         missed_waves += assert_urgent_changes_are_first(&instance, seed);
     });
     figures::coverage("missed waves", missed_waves);
@@ -264,7 +264,7 @@ fn max_per_wave_divides_the_waves_and_keeps_the_changes() {
 
 #[test]
 fn iterators_over_waves_and_changes_are_reversible_and_have_exact_lengths() {
-    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(200, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         for plan in plans(&instance, seed) {
             let plan = plan.max_per_live_service(2, &instance.mapping, &instance.topology);
             let waves = plan.waves().map(|wave| wave.changes().collect_vec()).collect_vec();

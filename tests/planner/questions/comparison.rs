@@ -67,7 +67,7 @@ fn a_valid_mapping_survives_at_least_the_losses_that_its_rules_guarantee() {
         let after = mapping.apply(&plan).unwrap();
         let report = after.check(topology, &CheckOptions::new(*rules));
         for level in Level::ALL {
-            let guaranteed = u32::from(rules.tolerated(level));
+            let guaranteed = u32::from(report.rules().tolerated(level));
             let survived = report.tolerated(level).unwrap();
             assert!(guaranteed <= survived, "{guaranteed} {level}s, not {survived}");
             if guaranteed == survived { exact += 1 } else { more += 1 }

@@ -6,6 +6,7 @@ use itertools::Itertools;
 use meta0::questions::Way;
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 
+use crate::default_caps;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{self, filled, rebalancing, rules, topology};
@@ -38,7 +39,8 @@ fn cost(way: &Way) -> Cost {
 fn is_weaker(way: &Way, instance: &Instance) -> bool {
     let Instance { topology, mapping, rules, .. } = instance;
     let new_rules = way.outlook().rules;
-    let is_raised = |level| rules.cap(level) < rules.replicas().min(new_rules.cap(level));
+    let is_raised =
+        |level| rules.stated_cap(level) < rules.replicas().min(new_rules.stated_cap(level));
     let mapping = mapping.resolve(topology);
     let survives_less = |level| {
         let of_bases = mapping.iter().filter_map(|(_, row)| {
@@ -95,7 +97,7 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
     let plan = way.outlook().plan.clone();
     let after = mapping.apply(&plan).unwrap();
     let target = plan.target(topology);
-    assert!(plan.goal().unwrap().rules().tolerated(level) >= losses, "{rules}");
+    assert!(plan.rules().unwrap().tolerated(level) >= losses, "{rules}");
     assert!(way.outlook().report.tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;
@@ -190,9 +192,9 @@ fn one_replica_more_may_save_half_the_moves() {
     let options = rebalancing(notation::rules(4, 1));
     let ways = mapping.ways_to_outlive(&topology(racks), Level::Rack, 1, &options).unwrap();
 
-    let rack_cap = |way: &Way| way.outlook().report.rules().get_at_most(Level::Rack);
+    let rack_cap = |way: &Way| way.outlook().report.rules().cap(Level::Rack);
     assert_eq!(ways.iter().map(replicas).collect_vec(), [5, 4]);
-    assert_eq!(ways.iter().map(rack_cap).collect_vec(), [Some(2), Some(1)]);
+    assert_eq!(ways.iter().map(rack_cap).collect_vec(), [2, 1]);
     assert_eq!(ways.iter().map(moves).collect_vec(), [16, 32]);
 }
 
@@ -226,7 +228,9 @@ fn the_first_way_is_compared_with_other_numbers_of_replicas() {
 
         for extra_replicas in 0..6 {
             let rules = rules.with_replicas(rules.replicas() + extra_replicas).unwrap();
-            let Ok(rules) = rules.tolerating(Level::Host, losses) else { continue };
+            let Some(rules) = default_caps::tolerating(rules, Level::Host, losses) else {
+                continue;
+            };
             let Ok(plan) = mapping.rebalance(topology, &options.clone().rules(rules)) else {
                 continue;
             };

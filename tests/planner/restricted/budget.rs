@@ -120,7 +120,7 @@ fn assert_repair_bound_fits_search(budget: &Budget, best: Repairs) {
 fn bounds_agree_with_an_exhaustive_search() {
     let mut optimal = Tally::default();
     let mut quorums = Tally::default();
-    for_all(600, satisfiable(Size::TINY), |instance, _| {
+    for_all(600, satisfiable(Size::TINY).mostly_default(), |instance, _| {
         let Some(curve) = exhaustive::curve(&instance, |_| true) else { return };
         let bands = instance.bands_beside(&instance.kept(&[]));
         let harmless_curve =
@@ -161,7 +161,7 @@ fn bounds_agree_with_the_curve() {
     let mut raised_by_loads = Tally::default();
     for_all(
         600,
-        satisfiable(Size::SMALL).every(4, Size::MIDDLE).with_rare(&[8, 13]),
+        satisfiable(Size::SMALL).mostly_default().every(4, Size::MIDDLE).with_rare(&[8, 13]),
         |instance, _| {
             let Instance { topology, mapping, .. } = &instance;
             let curve = mapping.rebalance_curve(topology, &unrestricted(&instance)).unwrap();
@@ -201,38 +201,42 @@ fn a_series_of_limited_plans_ends() {
     let mut minimum = Effort::default();
     let mut actual = Effort::default();
     let mut stalled = 0;
-    for_all(400, satisfiable(Size::SMALL).every(4, Size::MIDDLE), |mut instance, _| {
-        let options = unrestricted(&instance);
-        let complete = instance.mapping.rebalance(&instance.topology, &options).unwrap();
-        let max_moves = 1 + complete.moves() / 5;
-        minimum.moves += complete.moves();
-        minimum.plans += complete.moves().div_ceil(max_moves);
+    for_all(
+        400,
+        satisfiable(Size::SMALL).mostly_default().every(4, Size::MIDDLE),
+        |mut instance, _| {
+            let options = unrestricted(&instance);
+            let complete = instance.mapping.rebalance(&instance.topology, &options).unwrap();
+            let max_moves = 1 + complete.moves() / 5;
+            minimum.moves += complete.moves();
+            minimum.plans += complete.moves().div_ceil(max_moves);
 
-        // Five plans should be enough. A planner that goes in circles must fail, and not hang.
-        let mut rounds = 0;
-        loop {
-            rounds += 1;
-            assert!(rounds <= 100, "the series doesn't end");
-            let plan = limited_plan(&instance, max_moves);
-            instance.mapping = instance.mapping.apply(&plan).unwrap();
-            actual.moves += plan.moves();
-            actual.plans += usize::from(plan.moves() > 0);
-            if plan.is_empty() {
-                break;
+            // Five plans should be enough. A planner that goes in circles must fail, and not hang.
+            let mut rounds = 0;
+            loop {
+                rounds += 1;
+                assert!(rounds <= 100, "the series doesn't end");
+                let plan = limited_plan(&instance, max_moves);
+                instance.mapping = instance.mapping.apply(&plan).unwrap();
+                actual.moves += plan.moves();
+                actual.plans += usize::from(plan.moves() > 0);
+                if plan.is_empty() {
+                    break;
+                }
             }
-        }
 
-        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        if mapping.rebalance(topology, &options).unwrap().is_empty() {
-            assert_valid_and_balanced(mapping, topology, *rules, *tolerance);
-        } else {
-            // A few bases can need all their moves at once, and a move that makes room for each.
-            let largest_group = 3 * (usize::from(rules.replicas()) + 1);
-            assert!(max_moves < largest_group, "the series stalls with {max_moves} moves");
-            assert!(limited_plan(&instance, max_moves).shortfall().is_some());
-            stalled += 1;
-        }
-    });
+            let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+            if mapping.rebalance(topology, &options).unwrap().is_empty() {
+                assert_valid_and_balanced(mapping, topology, *rules, *tolerance);
+            } else {
+                // A few bases can need all their moves at once, and a move that makes room for each.
+                let largest_group = 3 * (usize::from(rules.replicas()) + 1);
+                assert!(max_moves < largest_group, "the series stalls with {max_moves} moves");
+                assert!(limited_plan(&instance, max_moves).shortfall().is_some());
+                stalled += 1;
+            }
+        },
+    );
     figures::quality("stalled", stalled);
     figures::quality("series", actual);
     figures::quality("complete plans", minimum);
@@ -247,7 +251,7 @@ fn has_holds(options: &RebalanceOptions) -> bool {
 fn the_bounds_of_a_forged_plan_are_true_if_it_is_verified() {
     let mut raised_by_loads = Tally::default();
     let mut refused = 0;
-    for_all(400, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(400, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, .. } = &instance;
         let honest = limited_plan(&instance, 1 + instance.picks.max_moves % 9);
         if honest.is_empty() {

@@ -116,7 +116,7 @@ struct Coverage {
 #[test]
 fn a_hold_leaves_the_fewest_broken_rules_then_the_best_loads_by_the_fewest_moves() {
     let mut coverage = Coverage::default();
-    for_all(6_000, satisfiable(Size::TINY), |instance, seed| {
+    for_all(18_000, satisfiable(Size::TINY).mostly_default(), |instance, seed| {
         let (held, mut drained) = if seed % 2 == 0 {
             (instance.some_services(), instance.other_services())
         } else {

@@ -83,7 +83,7 @@ impl Growth {
 #[test]
 fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
     let mut judged = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |unlocked, _| {
+    for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |unlocked, _| {
         let Instance { topology, mapping, rules, .. } = &unlocked.clone().with_put_locked();
         let options = BootstrapOptions::new(*rules);
         // The locks come before the bootstrap, or after it.

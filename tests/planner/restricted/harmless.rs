@@ -103,7 +103,7 @@ fn judge_series(
     for _ in 0..4 {
         let Some(complete) = instance.rebalance(unlimited) else { break };
         let plan = instance.rebalance(&limited).unwrap();
-        let kept = Kept::of(&plan, &instance.mapping, &instance.topology);
+        let kept = Kept::of(&plan, &instance.mapping, &instance.topology, instance.rules);
         instance.mapping = instance.mapping.apply(&plan).unwrap();
         if !has_moves_to_spare(&plan, max_moves, &complete) {
             continue;
@@ -122,7 +122,7 @@ fn judge_series(
 #[test]
 fn a_plan_with_moves_to_spare_leaves_no_harmless_move() {
     let mut judged = 0;
-    for_all(2_800, satisfiable(Size::SMALL).with_rare(&[37]), |instance, seed| {
+    for_all(2_800, satisfiable(Size::SMALL).mostly_default().with_rare(&[37]), |instance, seed| {
         let held = if seed.is_multiple_of(4) { Vec::new() } else { instance.some_services() };
         let held_bases = if seed.is_multiple_of(3) { instance.some_bases() } else { Vec::new() };
         let unlimited = unrestricted(&instance).hold(held).hold_bases(held_bases);

@@ -92,7 +92,7 @@ fn assert_no_replica_lost(instance: &Instance, before: &PrefixMapping, after: &P
 #[test]
 fn a_plan_with_held_and_drained_services_matches_the_oracle() {
     let mut compared = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let held = instance.some_services();
         let drained = services_to_drain(&instance, &held);
         let restrictions = Restrictions { held: &held, drained: &drained, held_bases: &[] };
@@ -104,7 +104,7 @@ fn a_plan_with_held_and_drained_services_matches_the_oracle() {
 #[test]
 fn a_plan_with_held_bases_matches_the_oracle() {
     let mut compared = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let held_bases = instance.some_bases();
         let services = instance.some_services();
         let (held, drained) = services.split_at(services.len() / 2);
@@ -118,7 +118,7 @@ fn a_plan_with_held_bases_matches_the_oracle() {
 #[test]
 fn a_plan_with_held_services_that_are_down_matches_the_oracle() {
     let mut compared = 0;
-    for_all(1_500, satisfiable(Size::SMALL), |drawn, seed| {
+    for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |drawn, seed| {
         let held = if seed % 2 == 0 { drawn.some_services() } else { drawn.far_services() };
         let topology = drawn.topology.with_down_named(&held).unwrap();
         let instance = Instance { topology, ..drawn.clone() };

@@ -24,7 +24,7 @@ fn makes_a_load_worse(
     rules: Rules,
 ) -> bool {
     let after = before.apply(plan).unwrap();
-    let kept = Kept::of(plan, before, topology);
+    let kept = Kept::of(plan, before, topology, rules);
     has_worse_load(before, &after, topology, (rules, Tolerance::ZERO), &kept)
 }
 
@@ -97,7 +97,7 @@ fn holding(instance: &Instance, seed: u64) -> RebalanceOptions {
 #[test]
 fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
     let mut judged = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, picks, .. } = &instance;
         let options = holding(&instance, seed).max_moves(picks.max_moves);
         let Some(plan) = instance.rebalance(&options) else { return };
@@ -108,7 +108,7 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
         };
 
         let after = mapping.apply(&plan).unwrap();
-        let caps = instance.caps_beside(&Kept::of(&plan, mapping, topology));
+        let caps = instance.caps_beside(&Kept::of(&plan, mapping, topology, instance.rules));
         assert_eq!(budget.to_mend_before, judge::count_invalid_by(mapping, &caps));
         assert_eq!(budget.to_mend, judge::count_invalid_by(&after, &caps));
 
@@ -124,7 +124,7 @@ fn a_plan_with_holds_counts_its_invalid_bases_and_does_not_beat_its_bounds() {
 #[test]
 fn no_load_gets_worse_if_no_base_needs_a_repair() {
     let mut judged = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |mut instance, seed| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |mut instance, seed| {
         // A tolerance of 100 % makes all bases valid, and leaves the loads uneven.
         let lax = rebalancing(instance.rules).tolerance(Tolerance::new(1, 1).unwrap());
         instance.mapping = rebalanced(&instance.mapping, &instance.topology, &lax);

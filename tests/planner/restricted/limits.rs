@@ -36,7 +36,7 @@ fn assert_limit_per_base_kept(plan: &Plan, per_base: usize) {
 fn a_plan_keeps_its_limit() {
     let mut made = 0;
     let mut allowed = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = unrestricted(&instance);
         let needed = mapping.rebalance(topology, &options).unwrap().moves();
@@ -60,7 +60,7 @@ fn a_plan_keeps_its_limit() {
 #[test]
 fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are_left() {
     let mut judged = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, .. } = &instance;
         let options = unrestricted(&instance);
         let needed = mapping.rebalance(topology, &options).unwrap().moves();
@@ -79,7 +79,7 @@ fn a_plan_that_its_limit_cuts_short_is_not_minimal_and_counts_the_moves_that_are
 
 #[test]
 fn a_plan_keeps_its_limit_per_base() {
-    for_all(1_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         for per_base in 0..3 {
             let options = unrestricted(&instance).max_moves_per_base(per_base);
             let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
@@ -94,7 +94,7 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     let mut judged = 0;
     let mut missed = 0;
     let mut invalid = 0;
-    for_all(80, satisfiable(Size::LARGE), |instance, _| {
+    for_all(80, satisfiable(Size::LARGE).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
             return;
@@ -226,7 +226,7 @@ fn idle_services(instance: &Instance) -> Vec<&str> {
 
 #[test]
 fn an_option_that_cannot_bind_changes_nothing() {
-    for_all(400, satisfiable(Size::SMALL), |instance, _| {
+    for_all(400, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let replicas = usize::from(rules.replicas());
         let idle = idle_services(&instance);
@@ -312,7 +312,7 @@ fn a_plan_with_holds_keeps_both_limits() {
     let mut judged = 0;
     let mut worse_with_basic_rules = 0;
     let mut worse_with_further_rules = 0;
-    for_all(1_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, rules, picks, .. } = &instance;
         let held = instance.some_services();
         let drained = if seed % 2 == 0 { services_to_drain(&instance, &held) } else { Vec::new() };
@@ -333,7 +333,7 @@ fn a_plan_with_holds_keeps_both_limits() {
         let after = mapping.apply(&plan).unwrap();
         let after_complete = mapping.apply(&complete).unwrap();
         let remaining = domains::drained(topology, drained);
-        let kept = &Kept::of(&plan, mapping, topology);
+        let kept = &Kept::of(&plan, mapping, topology, instance.rules);
         assert_bases_and_max_loads_kept(mapping, &after, &remaining, *rules, kept);
         judged += 1;
         if has_load_worse_than_both(&after, mapping, &after_complete, &remaining, *rules, kept) {

@@ -179,13 +179,13 @@ fn bases_that_lack_replicas_are_filled_where_their_domains_have_room() {
 fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan() {
     let mut judged = 0;
     let mut stalled = 0;
-    for_all(400, satisfiable(Size::SMALL), |instance, _| {
+    for_all(400, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = rebalancing(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
         judged += 1;
 
-        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology));
+        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology, instance.rules));
         let fewest_invalid = count_invalid_by(&mapping.apply(&complete).unwrap(), &caps);
         let is_repaired = |end: &PrefixMapping| count_invalid_by(end, &caps) <= fewest_invalid;
 

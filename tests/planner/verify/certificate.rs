@@ -12,7 +12,9 @@ use serde_json::{Value, json};
 use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::figures;
-use crate::instance::{Cluster, Instance, Policy, Size, first_seed, for_all, satisfiable};
+use crate::instance::{
+    Cluster, Instance, Policy, Size, first_seed, for_all, for_all_core, satisfiable,
+};
 use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
 
 /// A plan, and a word for its kind, which becomes part of the names of its files.
@@ -162,7 +164,7 @@ fn both_verifiers_ignore_the_bands_of_domains_only_if_a_decommission_says_so() {
 #[ignore = "needs python3"]
 fn both_verifiers_accept_plans_while_many_services_are_down() {
     let mut cases = Cases::new("away");
-    for_all(200, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(200, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let topology = instance.topology.with_down_named(instance.far_services()).unwrap();
         let instance = Instance { topology, ..instance };
         if instance.is_satisfiable() {
@@ -181,28 +183,37 @@ fn both_verifiers_accept_plans_while_many_services_are_down() {
 #[ignore = "needs python3"]
 fn both_verifiers_accept_honest_plans() {
     let mut cases = Cases::new("honest");
-    for_all(150, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        let instance = if seed % 3 == 0 { instance.with_put_locked() } else { instance };
-        let Instance { topology, mapping, .. } = &instance;
-        let resolved = mapping.resolve(topology);
-        for NamedPlan { kind, plan } in named_plans(&instance, seed) {
-            let mut add = |variant: &str, before: &PrefixMapping, plan: &Plan| {
-                cases.add(format!("{seed}-{kind}-{variant}"), topology, before, &plan.to_json());
-            };
-            add("plan", mapping, &plan);
+    for_all(
+        150,
+        satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY),
+        |instance, seed| {
+            let instance = if seed % 3 == 0 { instance.with_put_locked() } else { instance };
+            let Instance { topology, mapping, .. } = &instance;
+            let resolved = mapping.resolve(topology);
+            for NamedPlan { kind, plan } in named_plans(&instance, seed) {
+                let mut add = |variant: &str, before: &PrefixMapping, plan: &Plan| {
+                    cases.add(
+                        format!("{seed}-{kind}-{variant}"),
+                        topology,
+                        before,
+                        &plan.to_json(),
+                    );
+                };
+                add("plan", mapping, &plan);
 
-            let after = mapping.apply(&plan).unwrap();
-            match seed % 3 {
-                0 => add("undo", &after, &plan.inverse()),
-                1 => add("diff", &resolved, &resolved.diff(&after, None).unwrap()),
-                _ => {
-                    let half_done = mapping.apply_waves(&plan, plan.waves().len() / 2).unwrap();
-                    add("rest", &half_done, &plan.rest_on(&half_done, None).unwrap().0);
-                    add("back", &half_done, &plan.undo_on(&half_done, None).unwrap().0);
+                let after = mapping.apply(&plan).unwrap();
+                match seed % 3 {
+                    0 => add("undo", &after, &plan.inverse()),
+                    1 => add("diff", &resolved, &resolved.diff(&after, None).unwrap()),
+                    _ => {
+                        let half_done = mapping.apply_waves(&plan, plan.waves().len() / 2).unwrap();
+                        add("rest", &half_done, &plan.rest_on(&half_done, None).unwrap().0);
+                        add("back", &half_done, &plan.undo_on(&half_done, None).unwrap().0);
+                    }
                 }
             }
-        }
-    });
+        },
+    );
 
     // The other variants may be refused. If a base names a service twice, the file has this service
     // once, and is then another mapping than the one that the variant starts from.
@@ -212,6 +223,24 @@ fn both_verifiers_accept_honest_plans() {
 
     let accepted = cases.assert_verifiers_agree();
     figures::coverage("accepted", accepted);
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn both_verifiers_accept_plans_beside_limits_that_loosen_the_caps() {
+    let mut cases = Cases::new("loosened");
+    for_all_core(2_000, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
+        let instance = instance.with_default_rules(seed);
+        let instance = if seed.is_multiple_of(3) { instance.with_put_locked() } else { instance };
+        for NamedPlan { kind, plan } in named_plans(&instance, seed) {
+            let json = plan.to_json();
+            if json.contains("bare_caps") {
+                cases.add(format!("{seed}-{kind}"), &instance.topology, &instance.mapping, &json);
+            }
+        }
+    });
+    assert_eq!(cases.assert_verifiers_agree(), cases.all.len());
+    figures::coverage("accepted", cases.all.len());
 }
 
 /// The number of forgeries at the start of the list that need a plan with a certificate.
@@ -228,13 +257,17 @@ fn all_forgeries() -> Vec<fn(&mut Forger)> {
 fn both_verifiers_refuse_the_same_forged_plans() {
     let mut cases = Cases::new("forged");
     for (index, forgery) in all_forgeries().into_iter().enumerate() {
-        for_all(120, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-            let own_seed = seed.wrapping_mul(7).wrapping_add(index as u64);
-            let Some(mut forger) = Forger::new(instance, own_seed) else { return };
-            forgery(&mut forger);
-            let Instance { topology, mapping, .. } = &forger.instance;
-            cases.add(format!("{index}-{seed}"), topology, mapping, &forger.plan.to_string());
-        });
+        for_all(
+            120,
+            satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY),
+            |instance, seed| {
+                let own_seed = seed.wrapping_mul(7).wrapping_add(index as u64);
+                let Some(mut forger) = Forger::new(instance, own_seed) else { return };
+                forgery(&mut forger);
+                let Instance { topology, mapping, .. } = &forger.instance;
+                cases.add(format!("{index}-{seed}"), topology, mapping, &forger.plan.to_string());
+            },
+        );
     }
 
     let accepted = cases.assert_verifiers_agree();

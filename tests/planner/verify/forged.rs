@@ -53,7 +53,7 @@ fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
     let mut tally = Tally::default();
     for_all(
         2_000,
-        satisfiable(Size::SMALL).every(2, Size::TINY).with_rare(&[35]),
+        satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY).with_rare(&[35]),
         |instance, seed| {
             let Some(mut forger) = Forger::new(instance, seed) else { return };
             let original = forger.plan.clone();
@@ -110,7 +110,7 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
         return;
     }
     let [own, best] = if counts_held(plan) {
-        let kept = Kept::of(plan, mapping, topology);
+        let kept = Kept::of(plan, mapping, topology, instance.rules);
         let bands =
             Bands::beside(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
                 .unwrap();
@@ -175,22 +175,26 @@ fn check(mapping: &PrefixMapping, topology: &Topology, goal: &Goal) -> CheckRepo
 fn a_plan_with_two_unnecessary_moves_is_refused() {
     let mut refused = 0;
     let mut with_clean_end = 0;
-    for_all(8_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        let Some(mut forger) = Forger::new(instance, seed) else { return };
-        if append_exchange(&mut forger).is_none() {
-            return;
-        }
-        let Ok(plan) = serde_json::from_value::<Plan>(forger.plan.clone()) else { return };
+    for_all(
+        8_000,
+        satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY),
+        |instance, seed| {
+            let Some(mut forger) = Forger::new(instance, seed) else { return };
+            if append_exchange(&mut forger).is_none() {
+                return;
+            }
+            let Ok(plan) = serde_json::from_value::<Plan>(forger.plan.clone()) else { return };
 
-        let after = forger.instance.mapping.apply(&plan).unwrap();
-        let drained = domains::drained(&forger.instance.topology, plan.drained());
-        if check(&after, &drained, plan.goal().unwrap()).is_clean() {
-            with_clean_end += 1;
-        }
+            let after = forger.instance.mapping.apply(&plan).unwrap();
+            let drained = domains::drained(&forger.instance.topology, plan.drained());
+            if check(&after, &drained, plan.goal().unwrap()).is_clean() {
+                with_clean_end += 1;
+            }
 
-        assert!(forger.verify().is_none());
-        refused += 1;
-    });
+            assert!(forger.verify().is_none());
+            refused += 1;
+        },
+    );
     figures::coverage("refused", refused);
     figures::coverage("with clean end", with_clean_end);
 }
@@ -199,7 +203,7 @@ fn a_plan_with_two_unnecessary_moves_is_refused() {
 #[test]
 fn a_plan_that_takes_an_unknown_name_for_a_service_id_is_refused() {
     let mut refused = 0;
-    for_all(3_000, satisfiable(Size::SMALL), |instance, _| {
+    for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let Some(unknown_name) = mapping.names().find(|name| topology.find(name).is_none()) else {
             return;

@@ -26,7 +26,7 @@ fn assert_verifies(instance: &Instance, plan: &Plan) -> Verified {
 #[test]
 fn a_rebalance_verifies_as_minimal_and_clean() {
     for size in [Size::TINY, Size::SMALL, Size::MIDDLE] {
-        for_all(1_400, satisfiable(size), |instance, _| {
+        for_all(1_400, satisfiable(size).mostly_default(), |instance, _| {
             let options = rebalancing(instance.rules).tolerance(instance.tolerance);
             let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
             let verified = assert_verifies(&instance, &plan);
@@ -39,7 +39,7 @@ fn a_rebalance_verifies_as_minimal_and_clean() {
 #[test]
 fn a_rebalance_with_holds_drains_or_limits_verifies() {
     let mut planned = 0;
-    for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(6_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let services = instance.some_services();
         let (held, drained) = services.split_at(services.len() / 2);
@@ -62,7 +62,7 @@ fn a_rebalance_with_holds_drains_or_limits_verifies() {
 #[test]
 fn a_decommission_verifies_as_minimal_with_every_strategy() {
     let mut planned = 0;
-    for_all(6_000, satisfiable(Size::SMALL), |instance, seed| {
+    for_all(6_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Instance { topology, mapping, tolerance, .. } = &instance;
         let leavers = instance.leavers(seed);
         let options = leavers.options(instance.rules).tolerance(*tolerance);

@@ -149,7 +149,7 @@ impl InputArgs {
     pub(crate) fn rebalance(&self, setup: &Setup) -> Result<Review, Failure> {
         setup
             .review(&Wish::rebalance())
-            .map_err(|refusal| Failure::refused(&refusal, setup, &[], &self.rules.merged.max_load))
+            .map_err(|refusal| Failure::refused(&refusal, setup, &[], self.rules.limits()))
     }
 }
 

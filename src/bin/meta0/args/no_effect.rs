@@ -42,7 +42,7 @@ fn loose_named_caps_note(rules: Rules, cluster: &Topology) -> Option<Note> {
         for domain in cluster.domains(level) {
             let cap = caps
                 .get(domain.name())
-                .filter(|cap| cap.get() > rules.cap(level) || cap.get() >= rules.replicas());
+                .filter(|cap| cap.get() > rules.stated_cap(level) || cap.get() >= rules.replicas());
             loose.extend(cap.map(|cap| format!("{}={cap}", domain.name())));
         }
     }

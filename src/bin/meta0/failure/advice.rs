@@ -28,15 +28,18 @@ pub(crate) const SAME_INPUT: &str = " (keep your input and rules)";
 /// The values of `--max-load` and of the rules file.
 pub(crate) type MaxLoads = BTreeMap<String, NonZeroU32>;
 
-/// For a wording that advises no maximum load.
-pub(crate) const NO_MAX_LOADS: &MaxLoads = &BTreeMap::new();
-
 /// The input that settings refer to.
-#[derive(Clone, Copy)]
 pub(crate) struct Wording<'a> {
     pub(crate) cluster: &'a Topology,
     pub(crate) options: &'a RebalanceOptions,
+    pub(crate) limits: GivenLimits<'a>,
+}
+
+/// The limits as the user gave them, in options and in the rules file.
+pub(crate) struct GivenLimits<'a> {
     pub(crate) max_loads: &'a MaxLoads,
+    /// The step that ends all holds.
+    pub(crate) end_of_holds: String,
 }
 
 /// How a user applies a setting.
@@ -70,7 +73,7 @@ impl Instructions {
 
 impl Wording<'_> {
     /// Advice against a drawback, with its promise and its price.
-    pub(crate) fn hint(self, advice: &Advice) -> Hint {
+    pub(crate) fn hint(&self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
         let options = instructions.options.as_deref().unwrap_or_default();
         let effect = &advice.proposal.effect;
@@ -91,7 +94,7 @@ impl Wording<'_> {
     }
 
     /// Advice as one of several ways to a plan.
-    pub(super) fn remedy(self, advice: &Advice) -> Hint {
+    pub(super) fn remedy(&self, advice: &Advice) -> Hint {
         let instructions = self.instructions(advice);
         let options = instructions.options.as_deref().unwrap_or_default();
         let mut text = if instructions.steps.is_empty() {
@@ -108,7 +111,7 @@ impl Wording<'_> {
         Hint { remark, ..priced_hint(text, advice) }
     }
 
-    fn instructions(self, advice: &Advice) -> Instructions {
+    fn instructions(&self, advice: &Advice) -> Instructions {
         let settings = &advice.proposal.settings;
         let mut steps = Vec::new();
         let mut words = Vec::new();
@@ -129,7 +132,7 @@ impl Wording<'_> {
         Instructions { steps, options, has_command: false }
     }
 
-    fn action(self, setting: &Setting, advice: &Advice) -> Action {
+    fn action(&self, setting: &Setting, advice: &Advice) -> Action {
         use Action::{Options, Step};
         match setting {
             Setting::Rebalance(names) | Setting::Drain(names) => {
@@ -147,7 +150,7 @@ impl Wording<'_> {
             Setting::Degradation(lost) => Options(format!("--degradation {lost}")),
             Setting::Replicas(replicas) => Options(format!("--replicas {replicas}")),
             Setting::MaxLoad(needed) => {
-                Options(too_low(self.max_loads, self.cluster, *needed).options)
+                Options(too_low(self.limits.max_loads, self.cluster, *needed).options)
             }
             Setting::MaxMoves(moves) => Options(format!("--max-moves {moves}")),
             Setting::MaxMovesPerBase(moves) => Options(format!("--max-moves-per-base {moves}")),
@@ -155,7 +158,7 @@ impl Wording<'_> {
             Setting::Optimal => Options("--strategy optimal".into()),
 
             Setting::Only(false) => Step("leave out --only".into()),
-            Setting::NoHold => Step("leave out --hold".into()),
+            Setting::NoHold => Step(self.limits.end_of_holds.clone()),
             Setting::NoLimit => Step(self.without_limits()),
             Setting::Unlock => {
                 let command = unlock_command(&self.put_locked(&advice.review.options));
@@ -168,7 +171,7 @@ impl Wording<'_> {
     }
 
     /// The put-locked services, except those that these options drain or hold: their locks can stay.
-    fn put_locked(self, options: &RebalanceOptions) -> Vec<String> {
+    fn put_locked(&self, options: &RebalanceOptions) -> Vec<String> {
         let names = options.get_drain().iter().chain(options.get_hold());
         let closed: BTreeSet<_> = names.flat_map(|name| self.cluster.select(name)).collect();
         let locked = self.cluster.put_locked().filter(|index| !closed.contains(index));
@@ -176,7 +179,7 @@ impl Wording<'_> {
     }
 
     /// The step that lifts the limits on moves.
-    fn without_limits(self) -> String {
+    fn without_limits(&self) -> String {
         let mut limits = Vec::new();
         if self.options.get_max_moves().is_some() {
             limits.push("--max-moves");

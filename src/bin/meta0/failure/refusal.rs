@@ -5,10 +5,10 @@ use meta0::operations::ReplaceError;
 use meta0::parts::Naming;
 use meta0::reports::{Shares, Unsatisfiable};
 use meta0::review::{Refusal, ReviewError};
-use meta0::{DecommissionError, Level, RebalanceError, Topology};
+use meta0::{DecommissionError, Level, RebalanceError, Service, Topology};
 
 use super::Failure;
-use super::advice::{MaxLoads, Wording, drain_instead, too_low};
+use super::advice::{GivenLimits, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
 use crate::cluster::states::down_text;
 use crate::cluster::topology::with_own_domains;
@@ -18,17 +18,19 @@ use crate::text::note::{Hint, Note};
 /// The number of hints that a short error has.
 const BEST_REMEDIES: usize = 2;
 
+const START: &str = "start the services that are down";
+
 impl Failure {
     /// The failure for a wish that would empty `leavers`.
     pub(crate) fn refused(
         refusal: &Refusal,
         setup: &Setup,
         leavers: &[String],
-        max_loads: &MaxLoads,
+        limits: GivenLimits<'_>,
     ) -> Self {
         use ReplaceError::{Decommission, Rebalance};
         let cluster = &drained_cluster(setup, leavers);
-        let wording = Wording { cluster, options: &setup.options, max_loads };
+        let wording = &Wording { cluster, options: &setup.options, limits };
         let remedies: Vec<_> =
             refusal.remedies().into_iter().map(|advice| wording.remedy(advice)).collect();
 
@@ -50,6 +52,12 @@ impl Failure {
             ReviewError::Operation(error @ ReplaceError::Unpaired { .. }) => {
                 Self::because("no plan", error).hint(drain_instead(leavers))
             }
+            ReviewError::NotReady(error) => {
+                let is_down = |service: &Service| !service.is_up();
+                let start = cluster.services().iter().any(is_down).then_some(START);
+                let note = Note::new("", "the cluster isn't ready for its first mapping");
+                Self::of_impossible(note.because(error.to_string()).hints(start).hints(remedies))
+            }
             ReviewError::Input(error) => error.clone().into(),
             error => Self::because("no plan", error).hints(remedies),
         }
@@ -65,10 +73,10 @@ fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
 }
 
 /// Why the rules can't be satisfied, with a hint if the locations look like the cause.
-fn unsatisfiable_note(proof: &Unsatisfiable, wording: Wording<'_>, setup: &Setup) -> Note {
+fn unsatisfiable_note(proof: &Unsatisfiable, wording: &Wording<'_>, setup: &Setup) -> Note {
     let mut reason = proof.to_string();
     if let Some(needed) = proof.max_load {
-        reason.extend(too_low(wording.max_loads, wording.cluster, needed).text);
+        reason.extend(too_low(wording.limits.max_loads, wording.cluster, needed).text);
     }
     let cause = short_location_as_cause(&setup.topology)
         .or_else(|| wrong_locations(proof, wording.cluster, setup));

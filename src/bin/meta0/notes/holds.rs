@@ -2,15 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use itertools::Itertools;
 use meta0::Topology;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::{Drawback, Review};
 
-use crate::args::{RuleArgs, RulesSource};
+use crate::args::RuleArgs;
 use crate::failure::advice::{priced_hint, unlock_command};
 use crate::text::note::Hint;
-use crate::text::words::{first_names, quoted, quoted_path, repeated_option};
+use crate::text::words::{first_names, repeated_option};
 
 /// How to end those holds of the rules file that a drawback names, and the result of the next
 /// rebalance.
@@ -25,7 +24,7 @@ pub(crate) fn stored_hold_hint(
     let mut stored = rules.stored.held.clone();
     stored.retain(|name| !typed.contains(name));
     let ended = matching(&stored, &review.topology, |hold| named.contains(hold));
-    let step = ending_step(&ended, rules)?;
+    let step = rules.ending_holds(&ended)?;
     // The advice has ended all holds, so its promise may be false beside one that stays.
     match review.advice_against(drawback) {
         Some(advice) if ended.len() == stored.len() => {
@@ -64,7 +63,7 @@ pub(crate) fn lock_hints(
             steps.push(format!("leave out {}", repeated_option("--hold", &typed)));
         }
         if let Some(rules) = rules {
-            steps.extend(ending_step(&matching(&rules.stored.held, cluster, is_cause), rules));
+            steps.extend(rules.ending_holds(&matching(&rules.stored.held, cluster, is_cause)));
         }
         hints.push(format!(
             "a hold also keeps the replicas of {}: {}; then run {}, and rebalance",
@@ -91,22 +90,4 @@ fn matching(
     let mut names = holds.to_vec();
     names.retain(|name| naming.find(name).is_ok_and(|exact| exact.iter().any(&is_meant)));
     names
-}
-
-/// The step that ends some holds of a rules file. `None` without any.
-fn ending_step(names: &[String], rules: &RulesSource) -> Option<String> {
-    if names.is_empty() {
-        return None;
-    }
-    let file = rules.path().map(quoted_path);
-    // `--remove` would also drop the weight and the limits of a name.
-    if let Some(file) = &file
-        && !rules.has_rules_for_held()
-    {
-        let remove = repeated_option("--remove", names);
-        return Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"));
-    }
-    let names = names.iter().map(quoted).join(", ");
-    let file = file.as_deref().unwrap_or("the rules");
-    Some(format!("delete {names} from the held services in {file}"))
 }

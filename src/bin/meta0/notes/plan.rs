@@ -27,7 +27,7 @@ pub(crate) fn plain_note(drawback: &Drawback) -> Note {
 pub(crate) fn drawback_note(
     drawback: &Drawback,
     remedy: Option<&Advice>,
-    wording: Wording<'_>,
+    wording: &Wording<'_>,
 ) -> Note {
     let mut note =
         Note { implies: implied_state(drawback, wording.cluster), ..plain_note(drawback) };
@@ -66,7 +66,7 @@ pub(crate) fn first_line_text(warning: &Note) -> String {
 }
 
 /// What to do about a drawback, if anything helps. `remedy` is the advice against it.
-fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: Wording<'_>) -> Option<Hint> {
+fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: &Wording<'_>) -> Option<Hint> {
     match (drawback.concern, remedy) {
         (Concern::Evacuation, _) => {
             let unlock = unlock_command(&drawback.names);

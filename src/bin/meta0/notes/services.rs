@@ -21,7 +21,7 @@ pub(crate) const SINGLE_DOMAIN: &str = "single_domain";
 
 /// The notes about the list of services of a review.
 pub(crate) fn service_notes(cluster: &Cluster, review: &Review) -> Vec<Note> {
-    let rules = review.rules();
+    let rules = review.rules().to_rules();
     let topology = &cluster.topology;
     let mut notes = state_notes(topology);
     if let Some(note) = &cluster.obsolete {

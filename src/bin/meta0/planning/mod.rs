@@ -81,7 +81,7 @@ impl<'a> PlanContext<'a> {
         }
         self.warnings.extend(input.confirm.warnings(setup, &harmless));
         result.map_err(|refusal| {
-            Failure::refused(&refusal, setup, leavers, &input.rules.merged.max_load)
+            Failure::refused(&refusal, setup, leavers, input.rules.limits())
                 .with_list_warnings(&self.cluster.notes)
         })
     }

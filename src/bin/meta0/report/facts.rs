@@ -34,7 +34,7 @@ impl Facts<'_> {
     pub(super) fn all(&self) -> Vec<Fact> {
         let Self { review, rule_args, .. } = *self;
         let topology = self.checks.topology;
-        let rules = rules_lines(review.rules(), topology, rule_args);
+        let rules = rules_lines(review.rules().to_rules(), topology, rule_args);
 
         let mut facts = vec![Fact::new("cluster", self.cluster())];
         facts.extend(Fact::list("rules", rules));

@@ -34,7 +34,7 @@ fn losses_json(review: &Review) -> Option<Value> {
 
 /// The advised rules, with which the cluster still survives these losses.
 fn kept_by_json(advice: &Advice) -> Value {
-    let rules = advice.review.rules();
+    let rules = advice.review.rules().to_rules();
     let at_most = caps_text(rules, advice.review.topology.at_most());
     let moves = advice.review.plan.moves();
     json!({ "rules": rules, "at_most": at_most, "moves": moves})

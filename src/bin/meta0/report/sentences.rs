@@ -65,10 +65,10 @@ fn cap_phrases(rules: Rules, cluster: &Topology, given: &RuleArgs) -> Vec<String
         let Some(cap) = rules.get_at_most(level) else { continue };
         if stated.contains(&level) {
             caps.push((format!("a {level} (stated)"), cap));
-        } else if cap < outer_cap.min(rules.default_cap(level).cap(level)) {
+        } else if cap < outer_cap.min(rules.default_cap(level).stated_cap(level)) {
             caps.push((format!("a {level} (default)"), cap));
         }
-        outer_cap = outer_cap.min(rules.cap(level));
+        outer_cap = outer_cap.min(rules.stated_cap(level));
     }
     for (name, cap) in cluster.at_most().take(MAX_NAMED_CAPS) {
         caps.push((escaped(name), cap.get()));

@@ -2,12 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
 use meta0::proof::Goal;
-use meta0::{Plan, PrefixMapping, Rules, Service, Tolerance, Topology};
+use meta0::{Base, Level, Plan, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use super::{Bands, Distance};
+use crate::default_caps::{self, Staying};
 use crate::judge::Caps;
 use crate::{domains, judge};
+
+pub(crate) type BareCaps = BTreeMap<Level, usize>;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Kept {
@@ -17,9 +21,80 @@ pub(crate) struct Kept {
     pub(super) held: BTreeMap<String, usize>,
     /// Whether the even caps of the cluster without the hold limit the shares.
     pub(super) is_capped: bool,
+
+    /// The loads that count for the default caps, whether they change the shares or not.
+    pub(super) staying: Staying,
+    /// For a decommission, the replicas that stay in each base which needs room.
+    pub(super) rows: BTreeSet<Staying>,
 }
 
 impl Kept {
+    /// For a decommission of some services, from all their bases or from some.
+    pub(crate) fn decommission(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        services: &[&str],
+        bases: Option<&[Base]>,
+    ) -> Self {
+        let mapping = mapping.resolve(topology);
+        let address = |name| domains::find(topology, name).map_or(name, Service::address);
+        let leaving = services.iter().copied().map(address).collect_vec();
+        let drained = if bases.is_none() { leaving.clone() } else { Vec::new() };
+        let remaining = domains::drained(topology, drained.clone());
+        let is_leaving = |name: &str| leaving.contains(&name);
+        let is_freed = |base: &Base| {
+            bases.is_none_or(|bases| bases.contains(base))
+                && mapping.services_of(*base).any(is_leaving)
+        };
+
+        let is_open =
+            |name: &str| domains::find(&remaining, name).is_some_and(domains::is_available);
+        let mut closed = mapping.names().chain(leaving.iter().copied()).collect_vec();
+        closed.retain(|name| !drained.contains(name) && (is_leaving(name) || !is_open(name)));
+        let staying = |bases: &[Base]| {
+            let keeps = |base: &Base, name| {
+                mapping.services_of(*base).contains(&name) && !(is_freed(base) && is_leaving(name))
+            };
+            let load = |name| bases.iter().filter(|base| keeps(base, name)).count();
+            closed.iter().map(|&name| (name.to_owned(), load(name))).collect::<Staying>()
+        };
+
+        let all = mapping.digits().bases().collect_vec();
+        let rows = all.iter().copied().filter(is_freed).map(|base| staying(&[base])).collect();
+        let absent = Self::absent(&mapping, &remaining, |name| !is_leaving(name));
+        let kept = Self { staying: staying(&all), rows, ..absent };
+        if kept.bare_caps(&remaining, all.len(), rules).is_empty() {
+            return kept;
+        }
+        let is_overloaded = |service: &&Service| {
+            let load = mapping.managed_bases(service.address()).unique().count();
+            service.max_load().is_some_and(|max_load| load > max_load.get() as usize)
+        };
+        let overloaded = domains::available(remaining.services()).into_iter().filter(is_overloaded);
+        let held = overloaded.map(Service::address).filter(|name| !is_leaving(name));
+        kept.holding(&mapping, &remaining, (rules, tolerance), held.map(str::to_owned).collect())
+    }
+
+    /// The rules with all caps stated. Drained services must be unavailable.
+    pub(crate) fn in_force(&self, topology: &Topology, bases: usize, rules: Rules) -> Rules {
+        default_caps::best(default_caps::following(topology, rules), |rules| {
+            default_caps::fits(topology, bases, rules, &self.staying)
+                && self.rows.iter().all(|row| default_caps::fits(topology, 1, rules, row))
+        })
+    }
+
+    /// The bare caps that are tighter than those in force.
+    pub(crate) fn bare_caps(&self, topology: &Topology, bases: usize, rules: Rules) -> BareCaps {
+        if default_caps::are_stated(rules) {
+            return BareCaps::new();
+        }
+        let in_force = self.in_force(topology, bases, rules);
+        let bare = default_caps::bare(topology, bases, rules, &self.staying);
+        let caps = Level::ALL.into_iter().map(|level| (level, domains::cap(bare, level)));
+        caps.filter(|&(level, cap)| cap < default_caps::most_in(in_force, level)).collect()
+    }
+
     /// For a plan without holds. `stays` says whether it leaves the replicas of a service in place.
     pub(crate) fn absent(
         mapping: &PrefixMapping,
@@ -36,11 +111,16 @@ impl Kept {
         Self { absent, ..Self::default() }
     }
 
-    /// For the goal of a plan, if that is a rebalance.
-    pub(crate) fn of(plan: &Plan, mapping: &PrefixMapping, topology: &Topology) -> Self {
+    /// For the goal of a plan, if that is a rebalance. `rules` are those that it was given.
+    pub(crate) fn of(
+        plan: &Plan,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        rules: Rules,
+    ) -> Self {
         let Some(goal @ Goal::Rebalance(_)) = plan.goal() else { return Self::default() };
         let remaining = domains::drained(topology, plan.drained());
-        Self::held(mapping, &remaining, (goal.rules(), goal.tolerance()), plan.held())
+        Self::held(mapping, &remaining, (rules, goal.tolerance()), plan.held())
     }
 
     /// For a rebalance that holds some services. They don't count if nothing has to move.
@@ -54,6 +134,19 @@ impl Kept {
             |name: &str| domains::find(topology, name).map_or(name, Service::address).to_owned();
         let held: BTreeSet<_> = held.into_iter().map(|name| address(name.as_ref())).collect();
         let mut kept = Self::absent(mapping, topology, |name| held.contains(name));
+        kept.staying = default_caps::held(mapping, topology, held.iter().map(String::as_str));
+        kept.holding(mapping, topology, (rules, tolerance), held)
+    }
+
+    /// Counts some addresses with their loads, unless nothing has to move.
+    fn holding(
+        self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        held: BTreeSet<String>,
+    ) -> Self {
+        let mut kept = self;
         if held.is_empty() {
             return kept;
         }

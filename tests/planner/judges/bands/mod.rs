@@ -5,14 +5,15 @@
 
 mod exact;
 mod kept;
+mod least_excess;
 mod room;
 mod shares;
 
 use meta0::reports::Band;
-use meta0::{Digits, Level, Rules, Service, Tolerance, Topology};
+use meta0::{Digits, Domain, Level, Rules, Service, Tolerance, Topology};
 
 pub(crate) use self::exact::Exact;
-pub(crate) use self::kept::Kept;
+pub(crate) use self::kept::{BareCaps, Kept};
 pub(crate) use self::room::{has_room, is_satisfiable};
 pub(crate) use self::shares::{shares, shares_beside};
 use crate::domains;
@@ -67,20 +68,27 @@ impl Bands {
         };
         let tolerance = Exact::from(tolerance);
 
+        let bare = kept.bare_caps(topology, digits.count(), rules);
         let mut services = Vec::new();
         for service in topology.services() {
             let mut band = band_around(share_of(service), tolerance);
             if let Some(max_load) = service.max_load() {
+                if !bare.is_empty() && share_of(service) == Exact::whole(max_load.get() as usize) {
+                    band.floor = band.ceil;
+                }
                 band.ceil = band.ceil.min(max_load.get().into());
                 band.floor = band.floor.min(band.ceil);
             }
             services.push(band);
         }
 
-        let band_of_domain = |domain| {
+        let band_of_domain = |domain: &Domain| {
             let members = topology.members(domain).iter();
             let share = members.map(|member| share_of(&topology.services()[member.index()])).sum();
-            band_around(share, tolerance)
+            band_around(
+                share,
+                if bare.contains_key(&domain.level()) { Exact::ZERO } else { tolerance },
+            )
         };
         let domains =
             Level::ALL.map(|level| topology.domains(level).iter().map(band_of_domain).collect());

@@ -1,20 +1,24 @@
 //! How many replicas a set of services can hold under the caps and the maximum loads.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use meta0::{Level, Rules, Service, Topology};
 
 use super::Kept;
+use super::least_excess::Bounds;
 use crate::domains::{self, NamedCaps};
 
 /// Counts the room for a number of bases.
 pub(super) struct Room<'a> {
     named_caps: NamedCaps<'a>,
-    rules: Rules,
-    bases: usize,
+    pub(super) rules: Rules,
+    pub(super) bases: usize,
     kept: Kept,
     /// Further caps, by level and by the address of each member of a domain.
     pub(super) even_caps: BTreeMap<Level, BTreeMap<String, usize>>,
+    /// Empty unless a limit has loosened the caps.
+    pub(super) bounds: Bounds,
 }
 
 impl<'a> Room<'a> {
@@ -25,6 +29,7 @@ impl<'a> Room<'a> {
             bases,
             kept: Kept::default(),
             even_caps: BTreeMap::new(),
+            bounds: Bounds::new(),
         }
     }
 
@@ -68,7 +73,28 @@ impl<'a> Room<'a> {
         let even_cap =
             self.even_caps.get(&level).map_or(usize::MAX, |caps| caps[members[0].address()]);
         let cap = domains::cap(self.rules, level).min(named_cap).min(even_cap);
-        of_parts.min(self.bases * cap).max(self.held(members))
+        let (least, most) = self.bounds_of(members, level).into_inner();
+        of_parts.min((self.bases * cap).clamp(least, most)).max(self.held(members))
+    }
+
+    /// The loads of a domain with which the fewest replicas exceed the bare caps.
+    pub(super) fn bounds_of(&self, members: &[&Service], level: Level) -> RangeInclusive<usize> {
+        if self.bounds.is_empty() {
+            return 0..=usize::MAX;
+        }
+        self.bounds[&(level, members[0].address().to_owned())].clone()
+    }
+
+    /// Whether `total` replicas have room, and each domain has room for its least load.
+    pub(super) fn holds(&self, services: &[Service], total: usize) -> bool {
+        let members = self.members(services);
+        let holds_least = |level| {
+            let mut all = domains::group(&members, level).into_iter();
+            all.all(|domain| {
+                self.of_domain(&domain, level) >= *self.bounds_of(&domain, level).start()
+            })
+        };
+        self.of_cluster(services) >= total && Level::ALL.into_iter().all(holds_least)
     }
 
     fn of_domains(&self, services: &[&Service], level: Level) -> usize {
@@ -95,6 +121,7 @@ pub(crate) fn is_satisfiable(services: &[Service], rules: Rules) -> bool {
         bases: 1,
         kept: Kept::default(),
         even_caps: BTreeMap::new(),
+        bounds: Bounds::new(),
     }
     .is_enough(services)
 }

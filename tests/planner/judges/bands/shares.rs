@@ -7,7 +7,7 @@
 //! The filling runs twice. First it divides all replicas between the *units*, which are the domains
 //! of the rules' level, and have equal weights. Then it divides the share of each unit between its
 //! services. The share of a held service is its load. A unit with held replicas joins in when the
-//! others have grown as far.
+//! others have grown as far. So does a share in a domain with a least load, which is divided first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,8 +15,7 @@ use itertools::Itertools;
 use meta0::{Digits, Level, Rules, Service, Topology};
 
 use super::room::Room;
-use super::{Exact, Kept};
-use crate::judge::{Caps, Rule};
+use super::{BareCaps, Exact, Kept, least_excess};
 use crate::{domains, notation};
 
 /// The share of each available service, by address. `None` if the rules can't be satisfied.
@@ -33,6 +32,18 @@ pub(crate) fn shares_beside<'a>(
     topology: &'a Topology,
     digits: Digits,
     rules: Rules,
+    kept: &Kept,
+) -> Option<BTreeMap<&'a str, Exact>> {
+    let bare = kept.bare_caps(topology, digits.count(), rules);
+    shares_under(topology, digits, kept.in_force(topology, digits.count(), rules), &bare, kept)
+}
+
+/// The same for rules that state every cap.
+fn shares_under<'a>(
+    topology: &'a Topology,
+    digits: Digits,
+    rules: Rules,
+    bare: &BareCaps,
     kept: &Kept,
 ) -> Option<BTreeMap<&'a str, Exact>> {
     let room = Room::new(topology, rules, digits.count());
@@ -53,10 +64,11 @@ pub(crate) fn shares_beside<'a>(
         total = (room.held(&available) + rest).min(room.of_cluster(topology.services()));
     }
 
+    room.bounds = least_excess::bounds(&available, &room, bare, total);
     if kept.is_capped {
-        for (level, caps) in even_caps_after_hold(topology, digits, rules, kept) {
+        for (level, caps) in even_caps_after_hold(topology, digits, rules, bare, kept) {
             room.even_caps.insert(level, caps);
-            if room.of_cluster(topology.services()) < total {
+            if !room.holds(topology.services(), total) {
                 room.even_caps.remove(&level);
             }
         }
@@ -80,7 +92,7 @@ pub(crate) fn shares_beside<'a>(
         let mut limits = limits_of_domains(members, members, fine_levels, &room);
         for (index, service) in members.iter().enumerate() {
             let room = Exact::whole(room.of_service(service));
-            limits.push(Limit { shares: vec![index], room });
+            limits.push(Limit::new(vec![index], room));
         }
         let start =
             |service: &&Service| Share::new(service.weight().get().into(), room.held(&[service]));
@@ -97,6 +109,7 @@ fn even_caps_after_hold(
     topology: &Topology,
     digits: Digits,
     rules: Rules,
+    bare: &BareCaps,
     kept: &Kept,
 ) -> Vec<(Level, BTreeMap<String, usize>)> {
     let restored = topology.services().iter().cloned().map(|service| {
@@ -107,15 +120,17 @@ fn even_caps_after_hold(
     if !super::has_room(&restored, rules, digits.count()) {
         return Vec::new();
     }
-    let caps = Caps::new(&restored, digits, rules.spread(true));
+    let shares = shares_under(&restored, digits, rules, bare, &Kept::default()).unwrap();
+    let services = restored.services().iter().collect_vec();
     let of_level = |level| {
-        let cap = |service: &Service| {
-            (
-                service.address().to_owned(),
-                caps.by(Rule::AtMost, level, service).unwrap_or(usize::MAX),
-            )
-        };
-        (level, restored.services().iter().map(cap).collect())
+        let mut caps = BTreeMap::new();
+        for members in domains::group(&services, level) {
+            let share: Exact =
+                members.iter().filter_map(|member| shares.get(member.address())).copied().sum();
+            let cap = usize::try_from(share.over(digits.count()).ceil().max(1)).unwrap();
+            caps.extend(members.iter().map(|member| (member.address().to_owned(), cap)));
+        }
+        (level, caps)
     };
     [Level::Host, Level::Rack, Level::Site].map(of_level).into()
 }
@@ -152,13 +167,15 @@ fn limits_of_domains(
         for members in domains::group(services, level) {
             let addresses: BTreeSet<_> = members.iter().map(|member| member.address()).collect();
             let inside = owners.iter().positions(|owner| addresses.contains(owner.address()));
+            let least = Exact::whole(*room.bounds_of(&members, level).start());
             let room = Exact::whole(room.of_domain(&members, level));
-            limits.push(Limit { shares: inside.collect(), room });
+            limits.push(Limit { shares: inside.collect(), room, least });
         }
     }
     limits
 }
 
+#[derive(Clone)]
 struct Share {
     weight: usize,
     /// Its size at the start, or the size at which it has stopped.
@@ -166,7 +183,7 @@ struct Share {
     state: State,
 }
 
-#[derive(PartialEq)]
+#[derive(Clone, PartialEq)]
 enum State {
     /// The others have less for their weight.
     Ahead,
@@ -186,13 +203,19 @@ impl Share {
 }
 
 /// A limit on the sum of some shares.
+#[derive(Clone)]
 struct Limit {
     /// Their indices.
     shares: Vec<usize>,
     room: Exact,
+    least: Exact,
 }
 
 impl Limit {
+    const fn new(shares: Vec<usize>, room: Exact) -> Self {
+        Self { shares, room, least: Exact::ZERO }
+    }
+
     /// The share per unit of weight at which the limit is reached. `None` if no share grows.
     fn height(&self, shares: &[Share]) -> Option<Exact> {
         let inside = self.shares.iter().map(|&index| &shares[index]);
@@ -202,9 +225,29 @@ impl Limit {
     }
 }
 
-/// Divides `total` by weight, within the limits. These must have room for it.
-fn fill(mut shares: Vec<Share>, mut limits: Vec<Limit>, total: Exact) -> Vec<Exact> {
-    limits.push(Limit { shares: (0..shares.len()).collect(), room: total });
+/// Divides `total` by weight, within the limits. These must have room for it, and a limit comes before
+/// those of its parts.
+fn fill(mut shares: Vec<Share>, limits: Vec<Limit>, total: Exact) -> Vec<Exact> {
+    for limit in limits.iter().rev() {
+        let sum =
+            |indices: &[usize]| indices.iter().map(|&index| shares[index].size).sum::<Exact>();
+        if sum(&limit.shares) >= limit.least {
+            continue;
+        }
+        let others = (0..shares.len()).filter(|index| !limit.shares.contains(index)).collect_vec();
+        let outside = sum(&others);
+        let frozen = [limits.as_slice(), &[Limit::new(others, outside)]].concat();
+        let sizes = grow(shares.clone(), frozen, outside + limit.least);
+        for (share, size) in shares.iter_mut().zip(sizes) {
+            share.size = size;
+        }
+    }
+    grow(shares, limits, total)
+}
+
+/// The same without the least loads.
+fn grow(mut shares: Vec<Share>, mut limits: Vec<Limit>, total: Exact) -> Vec<Exact> {
+    limits.push(Limit::new((0..shares.len()).collect(), total));
     loop {
         let heights = limits.iter().map(|limit| limit.height(&shares)).collect_vec();
         let starts = shares.iter().filter_map(Share::start);

@@ -62,11 +62,13 @@ impl<'a> Caps<'a> {
         drained: impl IntoIterator<Item = &'n str>,
         kept: &Kept,
     ) -> Self {
-        let mut caps = Self { topology, rules, named: NamedCaps::new(topology), even: Vec::new() };
+        let remaining = domains::drained(topology, drained);
+        let in_force = kept.in_force(&remaining, digits.count(), rules);
+        let mut caps =
+            Self { topology, rules: in_force, named: NamedCaps::new(topology), even: Vec::new() };
         if !rules.is_spread() {
             return caps;
         }
-        let remaining = domains::drained(topology, drained);
         let Some(shares) = bands::shares_beside(&remaining, digits, rules, kept) else {
             return caps;
         };

@@ -204,9 +204,9 @@ pub(crate) fn least_decommission(
         Some(_) => topology.clone(),
         None => domains::drained(topology, services.iter().copied()),
     };
-    let kept = bands::Kept::absent(before, &remaining, |name| !leaving.contains(name));
-    let bands = Bands::beside(&remaining, before.digits(), rules, tolerance, &kept)?;
-    let caps = Caps::beside(&remaining, before.digits(), rules, [], &kept);
+    let kept = &bands::Kept::decommission(mapping, topology, (rules, tolerance), services, bases);
+    let bands = Bands::beside(&remaining, before.digits(), rules, tolerance, kept)?;
+    let caps = Caps::beside(&remaining, before.digits(), rules, [], kept);
 
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
     let keeps = |base: Base, name: &str| !leaving.contains(name) || !is_selected(base);

@@ -197,7 +197,7 @@ fn verified_budget(instance: &Instance, options: &RebalanceOptions) -> Option<Bu
 fn no_plan_that_keeps_the_loads_beats_the_bound() {
     let mut exact = Tally::default();
 
-    for_all(600, satisfiable(Size::TINY).with_rare(&[9]), |instance, seed| {
+    for_all(600, satisfiable(Size::TINY).mostly_default().with_rare(&[9]), |instance, seed| {
         let held = if seed % 4 == 0 { instance.some_services() } else { Vec::new() };
         let held_bases = if seed % 6 == 0 { instance.some_bases() } else { Vec::new() };
         let options = unrestricted(&instance).hold(&held).hold_bases(held_bases.clone());
@@ -256,27 +256,32 @@ fn counts(instance: &Instance, options: &RebalanceOptions) -> Counts {
 #[test]
 fn holding_a_base_that_needs_no_move_changes_no_count() {
     let mut compared = 0;
-    for_all(1_000, satisfiable(Size::SMALL).every(8, Size::MIDDLE), |instance, seed| {
-        let Instance { topology, mapping, picks, .. } = &instance;
-        let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
-        let unlimited = unrestricted(&instance).hold(held);
-        let Some(complete) = instance.rebalance(&unlimited) else { return };
-        let sevenths = picks.max_moves % 7;
-        let limited = unlimited.max_moves(complete.moves() * sevenths / 7);
-        let partial = mapping.rebalance(topology, &limited).unwrap();
+    for_all(
+        1_000,
+        satisfiable(Size::SMALL).mostly_default().every(8, Size::MIDDLE),
+        |instance, seed| {
+            let Instance { topology, mapping, picks, .. } = &instance;
+            let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
+            let unlimited = unrestricted(&instance).hold(held);
+            let Some(complete) = instance.rebalance(&unlimited) else { return };
+            let sevenths = picks.max_moves % 7;
+            let limited = unlimited.max_moves(complete.moves() * sevenths / 7);
+            let partial = mapping.rebalance(topology, &limited).unwrap();
 
-        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology));
-        let needs_no_move = |base: &Base| {
-            judge::judge_base(&mapping.resolve(topology), &caps, *base).is_ok()
-                && !complete.changed_bases().contains(base)
-                && !partial.changed_bases().contains(base)
-        };
-        let Some(base) = mapping.digits().bases().find(needs_no_move) else { return };
+            let caps =
+                instance.caps_beside(&Kept::of(&complete, mapping, topology, instance.rules));
+            let needs_no_move = |base: &Base| {
+                judge::judge_base(&mapping.resolve(topology), &caps, *base).is_ok()
+                    && !complete.changed_bases().contains(base)
+                    && !partial.changed_bases().contains(base)
+            };
+            let Some(base) = mapping.digits().bases().find(needs_no_move) else { return };
 
-        let holding = limited.clone().hold_bases([base]);
-        assert_eq!(counts(&instance, &holding), counts(&instance, &limited));
-        verified_budget(&instance, &holding);
-        compared += 1;
-    });
+            let holding = limited.clone().hold_bases([base]);
+            assert_eq!(counts(&instance, &holding), counts(&instance, &limited));
+            verified_budget(&instance, &holding);
+            compared += 1;
+        },
+    );
     figures::coverage("compared", compared);
 }

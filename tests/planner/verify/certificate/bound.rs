@@ -42,34 +42,38 @@ fn random_certificate(topology: &Topology, seed: u64) -> Certificate {
 #[test]
 fn no_certificate_proves_more_than_the_optimum() {
     let mut judged = 0;
-    for_all(2_000, satisfiable(Size::SMALL).every(2, Size::TINY), |instance, seed| {
-        let Instance { topology, mapping, rules, .. } = &instance;
-        let mut options = rebalancing(*rules);
-        if seed % 3 == 0 {
-            options = options.hold(instance.some_services()).hold_bases(instance.some_bases());
-        }
-        let Some(plan) = instance.rebalance(&options) else { return };
-        judged += 1;
-        let goal = plan.goal().unwrap();
+    for_all(
+        2_000,
+        satisfiable(Size::SMALL).mostly_default().every(2, Size::TINY),
+        |instance, seed| {
+            let Instance { topology, mapping, rules, .. } = &instance;
+            let mut options = rebalancing(*rules);
+            if seed % 3 == 0 {
+                options = options.hold(instance.some_services()).hold_bases(instance.some_bases());
+            }
+            let Some(plan) = instance.rebalance(&options) else { return };
+            judged += 1;
+            let goal = plan.goal().unwrap();
 
-        let optimum = plan.certificate().unwrap().lower_bound(mapping, topology, goal).unwrap();
-        // If loads may miss their bands, the bound of a certificate includes penalties for them.
-        if !goal.may_miss_bands() {
-            assert_eq!(Some(optimum), plan.lower_bound().map(|bound| bound as i128));
-        }
+            let optimum = plan.certificate().unwrap().lower_bound(mapping, topology, goal).unwrap();
+            // If loads may miss their bands, the bound of a certificate includes penalties for them.
+            if !goal.may_miss_bands() {
+                assert_eq!(Some(optimum), plan.lower_bound().map(|bound| bound as i128));
+            }
 
-        for seed in [seed, !seed] {
-            let certificate = random_certificate(topology, seed);
-            let bound = certificate.lower_bound(mapping, topology, goal).unwrap();
-            assert!(bound <= optimum, "{bound} is above {optimum}: {certificate}");
-        }
-    });
+            for seed in [seed, !seed] {
+                let certificate = random_certificate(topology, seed);
+                let bound = certificate.lower_bound(mapping, topology, goal).unwrap();
+                assert!(bound <= optimum, "{bound} is above {optimum}: {certificate}");
+            }
+        },
+    );
     figures::coverage("judged", judged);
 }
 
 #[test]
 fn a_written_certificate_is_read_back_unchanged() {
-    for_all(300, instances(Size::SMALL), |instance, seed| {
+    for_all(300, instances(Size::SMALL).mostly_default(), |instance, seed| {
         let certificate = random_certificate(&instance.topology, seed);
         let json = serde_json::to_string(&certificate).unwrap();
         assert_eq!(serde_json::from_str::<Certificate>(&json).unwrap(), certificate);

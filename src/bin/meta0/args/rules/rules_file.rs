@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fmt};
 
+use itertools::Itertools;
 use meta0::PrefixMapping;
 use meta0::files::RulesFile;
 use meta0::parts::RuleKey;
@@ -14,10 +15,11 @@ use super::removal::{has_any_name, listed_names, remove};
 use super::{RuleArgs, merge};
 use crate::args::cluster::Cluster;
 use crate::args::gone::gone_note;
+use crate::failure::advice::GivenLimits;
 use crate::failure::{Failure, Kind};
 use crate::input::{FileKind, Input};
 use crate::text::note::Note;
-use crate::text::words::escaped;
+use crate::text::words::{escaped, quoted, quoted_path, repeated_option};
 
 /// A rules file, and the keys that the command line overrides.
 ///
@@ -37,13 +39,31 @@ pub(crate) struct RulesSource {
 }
 
 impl RulesSource {
+    /// The step that ends some of the stored holds. `None` without any.
+    pub(crate) fn ending_holds(&self, names: &[String]) -> Option<String> {
+        if names.is_empty() {
+            return None;
+        }
+        let file = self.path().map(quoted_path);
+        // `--remove` would also drop the weight and the limits of a name.
+        if let Some(file) = &file
+            && !self.has_rules_for_held()
+        {
+            let remove = repeated_option("--remove", names);
+            return Some(format!("`meta0 rules --rules {file} {remove} -o {file}` ends the hold"));
+        }
+        let names = names.iter().map(quoted).join(", ");
+        let file = file.as_deref().unwrap_or("the rules");
+        Some(format!("delete {names} from the held services in {file}"))
+    }
+
     /// `None` if the rules are not from a file of their own.
     pub(crate) fn path(&self) -> Option<&Path> {
         if let Input::File(path) = &self.input { Some(path) } else { None }
     }
 
     /// Whether the file has further rules for a held name, such as a weight.
-    pub(crate) fn has_rules_for_held(&self) -> bool {
+    fn has_rules_for_held(&self) -> bool {
         let mut others = self.stored.clone();
         others.held.clear();
         has_any_name(&others, &self.stored.held)
@@ -66,6 +86,14 @@ pub(crate) fn default_rules_file() -> Option<PathBuf> {
 }
 
 impl RuleArgs {
+    /// The limits for the words of a hint.
+    pub(crate) fn limits(&self) -> GivenLimits<'_> {
+        let stored = self.loaded.as_ref().and_then(|rules| rules.ending_holds(&rules.stored.held));
+        let typed = (!self.typed.held.is_empty()).then(|| "leave out --hold".to_owned());
+        let end_of_holds = typed.into_iter().chain(stored).join("; ");
+        GivenLimits { max_loads: &self.merged.max_load, end_of_holds }
+    }
+
     /// The rules of a file.
     pub(crate) fn read(file: &Input) -> Result<Self, Failure> {
         let mut rules = Self::default();

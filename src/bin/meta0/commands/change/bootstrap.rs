@@ -82,7 +82,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let empty = PrefixMapping::new(args.rules.digits());
     let setup = args.rules.setup(cluster.topology.clone(), empty, ConfirmArgs::default())?;
     let review = &setup.review(&Wish::bootstrap(args.seed)).map_err(|refusal| {
-        Failure::refused(&refusal, &setup, &[], &args.rules.merged.max_load)
+        Failure::refused(&refusal, &setup, &[], args.rules.limits())
             .with_list_warnings(&cluster.notes)
     })?;
     let mapping = &review.after;

@@ -17,7 +17,6 @@ use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
 use crate::cluster::topology::named_levels;
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
-use crate::failure::advice::NO_MAX_LOADS;
 use crate::input::Placement;
 use crate::live::running::{proxy_notes, run_note};
 use crate::live::stale::unseen_meta0_note;
@@ -331,7 +330,7 @@ fn review(mut setup: Setup, rules: &RuleArgs) -> Result<Review, Failure> {
     setup.options = setup.options.hold(held).hold_bases(bases);
     setup
         .review(&Wish::check())
-        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], NO_MAX_LOADS))
+        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], rules.limits()))
 }
 
 /// A line of `--list`: a breach and its domains.

@@ -13,7 +13,7 @@ use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolera
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
-use crate::failure::advice::{NO_MAX_LOADS, Wording};
+use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
 use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
@@ -116,7 +116,7 @@ impl<'a> Assessment<'a> {
     }
 
     fn rules(&self) -> Rules {
-        self.review.rules()
+        self.review.rules().to_rules()
     }
 
     fn checks(&self) -> Checks<'a> {
@@ -253,13 +253,17 @@ impl<'a> Assessment<'a> {
     fn note_for(&self, drawback: &Drawback) -> Note {
         let Self { review, rule_args, .. } = *self;
 
-        let note = drawback_note(drawback, review.advice_against(drawback), self.wording());
+        let note = drawback_note(drawback, review.advice_against(drawback), &self.wording());
         match drawback.concern {
             Concern::Hold => match stored_hold_hint(drawback, review, rule_args) {
                 Some(hint) => plain_note(drawback).hint(hint),
                 None => note,
             },
             Concern::Lock => note.hints(lock_hints(drawback, review, rule_args)),
+            Concern::Room => {
+                let choices = review.advice.iter().filter(|advice| advice.concern == Concern::Room);
+                plain_note(drawback).hints(choices.map(|advice| self.wording().hint(advice)))
+            }
             // The note about a run names the command that finishes it.
             Concern::Running => self.run.clone().map_or(note, Note::warning),
             Concern::Refill => note.hint(store_drain_hint(
@@ -301,7 +305,7 @@ impl<'a> Assessment<'a> {
         Wording {
             cluster: self.checks().topology,
             options: &self.review.options,
-            max_loads: NO_MAX_LOADS,
+            limits: self.rule_args.limits(),
         }
     }
 

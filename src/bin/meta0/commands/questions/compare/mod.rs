@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
 use meta0::questions::Comparison;
 use meta0::review::{Concern, Relevance, Review};
-use meta0::{Level, Rules, Topology};
+use meta0::{Level, Rules, RulesInForce, Topology};
 use serde::Serialize;
 
 use self::table::Destroyed;
@@ -116,7 +116,7 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     } else if !had_sizes || from.weight_source(&cluster) != to.weight_source(&cluster) {
         before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
     }
-    let [old_rules, new_rules] = comparison.rules();
+    let [old_rules, new_rules] = comparison.rules().map(RulesInForce::to_rules);
     let compared = Compared {
         space: after.room_since(Some(before)),
         comparison,

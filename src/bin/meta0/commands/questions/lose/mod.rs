@@ -15,11 +15,11 @@ use serde::Serialize;
 
 use crate::args::Cluster;
 use crate::args::{
-    ConfirmArgs, InputArgs, PageArgs, ReportArgs, at_least, name, order, require_level,
+    ConfirmArgs, InputArgs, PageArgs, ReportArgs, RuleArgs, at_least, name, order, require_level,
 };
 use crate::cluster::topology::{domain_level, with_changed};
 use crate::failure::Failure;
-use crate::failure::advice::{NO_MAX_LOADS, Wording};
+use crate::failure::advice::Wording;
 use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
@@ -233,8 +233,7 @@ impl LoseArgs {
                     let is_hold = |setting: &Setting| matches!(setting, Setting::Hold(_));
                     refusal.advice.retain(|advice| !advice.proposal.settings.iter().any(is_hold));
                 }
-                let hints =
-                    Failure::refused(refusal, &setup, &[], &rules.merged.max_load).into_hints();
+                let hints = Failure::refused(refusal, &setup, &[], rules.limits()).into_hints();
                 let names = fitting_names(&self.what, loss.services().len());
                 let note = Note::new("repair", format!("without {names}, no repair is possible"))
                     .because(refusal.to_string());
@@ -314,7 +313,9 @@ impl LoseArgs {
             let level = self.lost_level(topology, loss);
             let mut hints = Vec::new();
             if loss.hurt(Harm::Dead) > 0 {
-                hints.extend(level.and_then(|level| rebalance_hint(current, level)));
+                hints.extend(
+                    level.and_then(|level| rebalance_hint(current, level, &self.input.rules)),
+                );
             }
             hints.extend(level.map(|level| Hint::from(outlive_hint(1, level, &[]))));
             let mut hints = hints.into_iter();
@@ -374,14 +375,14 @@ impl LoseArgs {
 }
 
 /// The hint with a rebalance after which the loss of one domain of a level destroys no base.
-fn rebalance_hint(current: &Setup, level: Level) -> Option<Hint> {
+fn rebalance_hint(current: &Setup, level: Level, rule_args: &RuleArgs) -> Option<Hint> {
     let review = current.review(&Wish::check()).ok()?;
     let advice = review
         .advice
         .iter()
         .find(|advice| advice.review.safety.spread_after.confined(level) == 0)?;
     let wording =
-        Wording { cluster: &review.topology, options: &review.options, max_loads: NO_MAX_LOADS };
+        Wording { cluster: &review.topology, options: &review.options, limits: rule_args.limits() };
     Some(wording.hint(advice))
 }
 

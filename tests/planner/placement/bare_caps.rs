@@ -1,0 +1,277 @@
+//! A maximum load, a hold or a put lock costs only the safety that it has to.
+
+use std::num::NonZeroU32;
+
+use itertools::Itertools;
+use meta0::operations::ReplaceOptions;
+use meta0::{
+    BootstrapOptions, CheckOptions, DecommissionOptions, Digits, Level, Plan, PrefixMapping,
+    RebalanceOptions, Rules, Service, Strategy, Topology,
+};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+
+use crate::default_caps::{self, Staying};
+use crate::instance::{Size, for_all_core, satisfiable, seeds};
+use crate::judges::excess::{self, Excess, Freedom};
+use crate::notation::{self, digits, topology};
+use crate::{depth, domains, figures};
+
+fn bootstrap(topology: &Topology, digits: Digits, rules: Rules) -> PrefixMapping {
+    PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules)).unwrap()
+}
+
+#[test]
+fn a_bootstrap_exceeds_the_bare_caps_as_little_as_any_mapping() {
+    let mut exceeded = 0;
+    for_all_core(3_000, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
+        let instance = if seed % 3 == 0 { instance.with_put_locked() } else { instance };
+        let topology = domains::without_unready(
+            &Topology::new(instance.topology.services().to_vec()).unwrap(),
+        );
+        let rules = Rules::new(instance.rules.replicas()).unwrap();
+        let empty = PrefixMapping::new(instance.mapping.digits());
+        let Ok(first) =
+            PrefixMapping::bootstrap(&topology, empty.digits(), &BootstrapOptions::new(rules))
+        else {
+            return;
+        };
+
+        let locked = default_caps::held(&empty, &topology, []);
+        let bare = default_caps::bare(&topology, empty.num_bases(), rules, &locked);
+        let mut open = domains::available(topology.services());
+        open.retain(|service| !service.is_put_locked());
+        let in_force = default_caps::in_force(&topology, empty.num_bases(), rules, &locked);
+        let freedom = Freedom { in_force, bare, open, stays: &|_, _| false };
+        let excess = excess::of_mapping(&first, &topology, bare);
+        assert_eq!(Some(excess), excess::least(&empty, &topology, &freedom));
+        assert!(first.check(&topology, &CheckOptions::new(rules)).is_clean());
+        exceeded += u32::from(excess != [0; 3]);
+    });
+    figures::coverage("exceeded", exceeded);
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Operation {
+    Rebalance,
+    Decommission,
+    Replace,
+}
+
+/// A cluster whose last failure domain is small, and a change beside a limit there.
+#[derive(Debug)]
+struct Squeeze {
+    /// The cluster before the change, without limits.
+    old: Topology,
+    topology: Topology,
+    options: RebalanceOptions,
+    operation: Operation,
+    /// A service that is down or has to leave.
+    leaver: Option<String>,
+    digits: Digits,
+}
+
+/// The service that joins for a replacement.
+const NEW: &str = "new";
+
+impl Squeeze {
+    fn draw(seed: u64) -> Self {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let digits = digits(if rng.random_ratio(1, 4) { 2 } else { 1 });
+        let (mut services, small) = draw_services(rng);
+        let old = Topology::new(services.clone()).unwrap();
+        let operation = *[
+            Operation::Rebalance,
+            Operation::Rebalance,
+            Operation::Decommission,
+            Operation::Replace,
+        ]
+        .choose(rng)
+        .unwrap();
+        let leaver = (operation != Operation::Rebalance || rng.random_bool(0.7))
+            .then(|| if rng.random_bool(0.7) { small } else { rng.random_range(0..=small) });
+        let mut options = RebalanceOptions::default();
+        if let Some(leaver) = leaver.filter(|_| rng.random()) {
+            services[leaver] = services[leaver].clone().with_up(false);
+        } else if let Some(leaver) = leaver {
+            options = options.drain([services[leaver].address()]);
+        }
+        if rng.random_ratio(1, 5) {
+            options = options.tolerance("10%".parse().unwrap());
+        }
+
+        // The services of the small domain are the last ones.
+        let free = (small..services.len()).filter(|&index| Some(index) != leaver).collect_vec();
+        let bases = u32::try_from(digits.count()).unwrap();
+        let limit = rng.random_range(0..4);
+        for &index in &free {
+            let share = bases / u32::try_from(free.len()).unwrap();
+            let max_load = NonZeroU32::new(rng.random_range(share / 2..share));
+            match limit {
+                0 => options = options.hold([services[index].address()]),
+                1 => services[index] = services[index].clone().with_put_locked(true),
+                _ => services[index] = services[index].clone().with_max_load(max_load),
+            }
+        }
+        if operation == Operation::Replace || rng.random_ratio(1, 4) {
+            let neighbour =
+                services[rng.random_range(0..small)].location().tokens().take(2).join(".");
+            services.push(Service::new(NEW, format!("{neighbour}.{NEW}.v").parse().unwrap()));
+        }
+        let leaver = leaver.map(|leaver| services[leaver].address().to_owned());
+        Self { old, topology: Topology::new(services).unwrap(), options, operation, leaver, digits }
+    }
+
+    fn plan(&self, mapping: &PrefixMapping) -> Option<Plan> {
+        let Self { topology, options, leaver, .. } = self;
+        match self.operation {
+            Operation::Rebalance => mapping.rebalance(topology, options).ok(),
+            Operation::Decommission => {
+                let options = DecommissionOptions::default()
+                    .tolerance(options.get_tolerance())
+                    .hold(options.get_hold());
+                mapping.decommission(topology, leaver, &options).ok()
+            }
+            Operation::Replace => mapping
+                .replace(topology, [(leaver.as_ref()?, NEW)], &ReplaceOptions::new(options.clone()))
+                .ok(),
+        }
+    }
+
+    /// The excess after the plan, and the least one. `None` if there is no plan.
+    fn excesses(&self, mapping: &PrefixMapping) -> Option<[Excess; 2]> {
+        let plan = self.plan(mapping)?;
+        plan.verify(mapping, &self.topology).unwrap();
+        let remaining = domains::drained(&self.topology, self.leaver.as_deref());
+        let held: Staying = default_caps::held(
+            mapping,
+            &remaining,
+            self.options.get_hold().iter().map(String::as_str),
+        );
+        let bare = default_caps::bare(&remaining, mapping.num_bases(), Rules::default(), &held);
+
+        let mut open = domains::available(remaining.services());
+        open.retain(|service| !held.contains_key(service.address()));
+        let moves_others = self.operation != Operation::Decommission;
+        let stays = |_, name: &str| {
+            held.contains_key(name) || (!moves_others && Some(name) != self.leaver.as_deref())
+        };
+        let freedom = Freedom { in_force: notation::rules(3, 1), bare, open, stays: &stays };
+        let after = mapping.apply(&plan).unwrap();
+        Some([
+            excess::of_mapping(&after, &remaining, bare),
+            excess::least(mapping, &remaining, &freedom).unwrap(),
+        ])
+    }
+}
+
+/// Three sites or three racks with one service on each host, and the index at which the last one begins.
+fn draw_services(rng: &mut StdRng) -> (Vec<Service>, usize) {
+    let has_sites = rng.random_bool(0.4);
+    let weights: &[u16] = if rng.random_ratio(1, 3) { &[1, 2, 4] } else { &[1] };
+    let sizes = [rng.random_range(2..=6), rng.random_range(2..=4), rng.random_range(2..=3)];
+    let mut text = Vec::new();
+    for (domain, size) in sizes.into_iter().enumerate() {
+        for host in 0..size {
+            let rack =
+                if has_sites { format!("s{domain}.r{}", host % 2) } else { format!("s.r{domain}") };
+            text.push(format!("a{domain}{host}={rack}.h{host}.v*{}", weights.choose(rng).unwrap()));
+        }
+    }
+    (topology(&text.join(" ")).services().to_vec(), sizes[0] + sizes[1])
+}
+
+/// Sums of the excess at all levels.
+#[derive(Debug, Default, PartialEq)]
+struct Totals {
+    plans: usize,
+    inexact_plans: usize,
+    excess: usize,
+    least: usize,
+}
+
+impl Totals {
+    fn of(start: impl Fn(&Squeeze) -> PrefixMapping) -> Self {
+        let mut totals = Self::default();
+        for seed in seeds(depth::pick(60, 3_000)) {
+            let squeeze = Squeeze::draw(seed);
+            let Some([excess, least]) = squeeze.excesses(&start(&squeeze)) else { continue };
+            assert!(excess >= least, "seed {seed}: {excess:?} is less than {least:?}");
+            totals.plans += 1;
+            totals.inexact_plans += usize::from(excess != least);
+            totals.excess += excess.iter().sum::<usize>();
+            totals.least += least.iter().sum::<usize>();
+        }
+        totals
+    }
+}
+
+#[test]
+fn the_excess_after_a_change_of_a_safe_mapping_is_recorded() {
+    let totals = Totals::of(|squeeze| bootstrap(&squeeze.old, squeeze.digits, Rules::default()));
+    figures::coverage("least", totals.least);
+    figures::quality("totals", totals);
+}
+
+#[test]
+fn the_excess_after_a_change_of_a_poor_mapping_is_recorded() {
+    let totals = Totals::of(|squeeze| {
+        let by_hosts = squeeze.old.services().iter().enumerate().map(|(host, service)| {
+            Service::new(service.address(), format!("h{host}.v").parse().unwrap())
+        });
+        bootstrap(&Topology::new(by_hosts).unwrap(), squeeze.digits, Rules::default())
+    });
+    figures::quality("totals", totals);
+}
+
+/// Racks of 4, 2 and 2 hosts. The last one has room for 14 of 16 bases.
+const TIGHT: &str =
+    "a=r1.h1.v b=r1.h2.v c=r1.h3.v d=r1.h4.v e=r2.h5.v f=r2.h6.v g=r3.h7.v<7 h=r3.h8.v<7";
+
+fn exposed(mapping: &PrefixMapping, topology: &Topology) -> usize {
+    mapping.bases_at_risk(topology, Level::Rack, 1).count()
+}
+
+#[test]
+fn check_fails_for_a_mapping_that_spends_the_looser_cap_on_equal_loads() {
+    let cluster = topology(TIGHT);
+    let even = bootstrap(&cluster, digits(1), Rules::default().at_most(Level::Rack, 2).unwrap());
+    assert_eq!(exposed(&even, &cluster), 8);
+    assert!(!even.check(&cluster, &CheckOptions::default()).is_clean());
+
+    let plan = even.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    assert_eq!((plan.moves(), exposed(&even.apply(&plan).unwrap(), &cluster)), (6, 2));
+}
+
+#[test]
+fn a_plan_file_has_the_bare_caps_that_its_proof_needs() {
+    let cluster = topology(TIGHT);
+    let first = bootstrap(&topology(&TIGHT.replace("<7", "")), digits(1), Rules::default());
+    let plan = first.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    assert!(
+        Plan::from_json(plan.to_json()).unwrap().verify(&first, &cluster).unwrap().is_minimal()
+    );
+
+    let mut json: serde_json::Value = serde_json::from_str(&plan.to_json()).unwrap();
+    assert_eq!(json["bare_caps"], serde_json::json!({"rack": 1}));
+    json["bare_caps"]["rack"] = 2.into();
+    assert!(Plan::from_json(json.to_string()).is_err());
+    json.as_object_mut().unwrap().remove("bare_caps");
+    assert!(Plan::from_json(json.to_string()).unwrap().verify(&first, &cluster).is_err());
+}
+
+#[test]
+fn each_strategy_fills_the_small_rack_first() {
+    let unlimited = topology(&TIGHT.replace("<7", ""));
+    let first = bootstrap(&unlimited, digits(1), Rules::default());
+    let cluster = topology(&TIGHT.replace("<7", "<13"));
+    for strategy in [Strategy::Optimal, Strategy::FewestBases, Strategy::MostAvailability] {
+        let plan =
+            first.decommission(&cluster, ["h"], &DecommissionOptions::default().strategy(strategy));
+        assert_eq!(exposed(&first.apply(&plan.unwrap()).unwrap(), &cluster), 3, "{strategy:?}");
+    }
+    let plan =
+        first.decommission_with(&cluster, ["h"], &DecommissionOptions::default(), |_| Some(0));
+    assert_eq!(exposed(&first.apply(&plan.unwrap()).unwrap(), &cluster), 3);
+}
