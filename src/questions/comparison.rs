@@ -31,7 +31,7 @@ use crate::placement::RulesInForce;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
 use crate::review::ReviewError;
-use crate::review::{Drawback, Review};
+use crate::review::{Concern, Drawback, Review};
 use crate::util::serialize_object;
 
 /// A comparison of two sets of rules for one cluster, with a plan for each.
@@ -72,6 +72,8 @@ pub struct Outlook {
     /// The ways in which the plan is less safe than the current mapping, the worst first. Only the
     /// questions of a [`Setup`] look for them.
     pub warnings: Vec<Drawback>,
+    /// Whether the loss of some domain stops bases only after the plan. This may be no warning.
+    pub(super) has_new_loss: bool,
 }
 
 impl PrefixMapping {
@@ -214,7 +216,8 @@ impl Outlook {
     pub(super) fn reviewed(review: &Review) -> Self {
         let Review { plan, after, topology, options, .. } = review;
         let warnings = review.warnings().cloned().map(Drawback::without_proposals).collect();
-        Self { warnings, ..Self::of_plan(plan.clone(), after, topology, options) }
+        let has_new_loss = review.find(Concern::QuorumLoss).is_some();
+        Self { warnings, has_new_loss, ..Self::of_plan(plan.clone(), after, topology, options) }
     }
 
     /// The outlook of a plan that leads to the mapping `after`.
@@ -225,7 +228,7 @@ impl Outlook {
         options: &RebalanceOptions,
     ) -> Self {
         let report = check(after, &plan.target(topology), options);
-        Self { rules: options.rules, plan, report, warnings: Vec::new() }
+        Self { rules: options.rules, plan, report, warnings: Vec::new(), has_new_loss: false }
     }
 
     /// The outlook of a new mapping in place of `current`, with the rules and the target of this
@@ -237,7 +240,7 @@ impl Outlook {
         let new_mapping = PrefixMapping::on_available(&target, current.digits(), &options).ok()?;
         let plan = current.resolved(&target).diff(&new_mapping, None).ok()?;
         let report = new_mapping.check(&target, &CheckOptions::new(rules));
-        Some(Self { rules, plan, report, warnings: Vec::new() })
+        Some(Self { rules, plan, report, warnings: Vec::new(), has_new_loss: false })
     }
 }
 

@@ -90,8 +90,9 @@ impl Way {
     }
 
     /// The kind and the size of the worst warning. No warning sorts first, and then the mildest.
-    fn risk(&self) -> Option<(Reverse<Concern>, u64)> {
-        self.outlook.warnings.first().map(|worst| (Reverse(worst.concern), worst.bases))
+    fn risk(&self) -> (Option<(Reverse<Concern>, u64)>, bool) {
+        let worst = self.outlook.warnings.first();
+        (worst.map(|worst| (Reverse(worst.concern), worst.bases)), self.outlook.has_new_loss)
     }
 }
 

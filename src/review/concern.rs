@@ -13,16 +13,19 @@ pub enum Concern {
     NewBases,
     /// Bases are restored from replicas that may lack the latest writes.
     LastCopies,
-    /// A loss destroys bases after the plan, and none before.
+    /// A loss destroys bases after the plan, and none before. If the loss of another domain of its level did,
+    /// this is a warning as for [`Concern::LargerDataLoss`].
     DataLoss,
-    /// A loss destroys more bases after the plan than before.
+    /// A loss destroys more bases after the plan than before. This is a warning unless these bases only
+    /// shift between domains, and the worst loss of the level doesn't grow.
     LargerDataLoss,
     /// The plan empties much of the cluster, only because services that are up have the score 0.
     Evacuation,
-    /// A loss stops bases after the plan, and none before.
+    /// A loss stops bases after the plan, and none before. If the loss of another domain of its level did,
+    /// this is a warning as for [`Concern::LargerLoss`].
     QuorumLoss,
-    /// A loss stops more bases after the plan than before. This is a warning if it stops more than twice
-    /// as many. With two racks or sites, each base depends on one of them, so the number follows the loads.
+    /// A loss stops more bases after the plan than before. This is a warning if the worst loss of its level
+    /// stops more than twice as many. With two racks or sites, each base depends on one of them, so the number follows the loads.
     LargerLoss,
     /// A run can't change some bases until a peer is up again.
     Waiting,
@@ -45,7 +48,8 @@ pub enum Concern {
     /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
     /// and no replica is down.
     OddWeight,
-    /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind.
+    /// Locations look like a slip: [`Drawback::slip`](super::Drawback::slip) has the kind. The guess
+    /// that a site is misspelled is only a note once this site holds bases.
     Location,
     /// A stated cap is looser than the default, or limits leave too little room for the default. So a loss
     /// harms bases.
@@ -58,6 +62,8 @@ pub enum Concern {
     Limit,
     /// Problems are left, or there is no plan.
     Unfinished,
+    /// A check finds invalid bases, since new domains have tightened a default cap.
+    NewDomain,
     /// Some services are far fuller than the others: their fair shares are higher, or the plan raises
     /// their loads.
     Load,
@@ -106,6 +112,7 @@ impl Concern {
             Self::WorstLoss => "worst_loss",
             Self::Limit => "limit",
             Self::Unfinished => "unfinished",
+            Self::NewDomain => "new_domain",
             Self::Load => "load",
             Self::Balance => "balance",
             Self::EmptyHost => "empty_host",

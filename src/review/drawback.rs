@@ -159,9 +159,14 @@ impl Drawback {
         self.concern == other.concern && self.loss == other.loss && self.names == other.names
     }
 
-    /// Whether no report may hide it: a warning, or a larger loss.
+    /// The key that sorts the worst first.
+    pub(crate) const fn rank(&self) -> (Concern, bool) {
+        (self.concern, !self.is_warning)
+    }
+
+    /// Whether no report may hide it: a warning, or a loss that the plan makes worse.
     pub(crate) const fn is_serious(&self) -> bool {
-        self.is_warning || matches!(self.concern, Concern::LargerLoss)
+        self.is_warning || self.concern.is_loss()
     }
 
     /// Whether this is about a loss that destroys data.

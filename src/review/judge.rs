@@ -43,6 +43,8 @@ impl Case<'_> {
 
         // The drawbacks and the verdict are derived from the other fields, so they are set last.
         let mut review = Review {
+            only_repairs: self.only_repairs(&plan),
+            repair: None,
             safety: Safety::new(before, result, &judged),
             plan: match &self.shared.namespace {
                 Some(name) => plan.with_namespace(name),

@@ -50,6 +50,7 @@ mod wish;
 // The plan and its verdict.
 mod judge;
 mod planning;
+mod repair;
 mod stored;
 
 // What can be wrong with it.
@@ -69,12 +70,15 @@ pub use advice::{Advice, Refusal, ReviewError};
 pub use concern::Concern;
 pub use drawback::{Drawback, Proposal, Relevance};
 pub use guards::{Confined, Mistake, Safety, ToleranceDrop, WorstLoss};
+pub use repair::Repair;
 pub use setting::Setting;
 pub use slip::Slip;
 pub use wish::Wish;
 
+use std::cmp::Reverse;
 use std::fmt;
 
+use itertools::Itertools;
 use serde::{Serialize, Serializer};
 
 pub(crate) use self::guards::Exposure;
@@ -126,6 +130,10 @@ pub struct Review {
     immovable: Vec<Base>,
     /// Whether the plan takes locked services as unlocked.
     needs_unlocking: bool,
+    /// Whether the plan only replaces replicas that are down.
+    only_repairs: bool,
+    /// The plan in place of a blocked rebalance, unless the input has a mistake.
+    repair: Option<Repair>,
 }
 
 impl fmt::Debug for Review {
@@ -144,7 +152,8 @@ impl fmt::Debug for Review {
 
 impl Review {
     /// The plan, if a program may carry it out without asking a person: the input has no mistake,
-    /// the verdict is [`Verdict::Ok`], and the plan is for the cluster as it is.
+    /// the plan is for the cluster as it is, and the verdict is [`Verdict::Ok`] or the plan
+    /// [only repairs](Self::is_repair).
     ///
     /// # Errors
     ///
@@ -159,10 +168,12 @@ impl Review {
     /// A limited plan leaves work, and so does a decommission after which the loads are uneven. Beside a
     /// hold or a put lock, even an empty plan does.
     ///
+    /// If an [objection](Self::objection) blocks a rebalance while replicas are down, the step is the
+    /// [repair](Self::repair). So apply this plan to get the next mapping, and don't take [`Review::after`].
+    ///
     /// # Errors
     ///
-    /// Any other [`Objection`]. Work that is left is one if the plan makes no progress, and some base is
-    /// invalid or a free service is outside its band.
+    /// The objection, unless there is a repair.
     ///
     /// # Examples
     ///
@@ -179,14 +190,48 @@ impl Review {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn next_step(&self) -> Result<&Plan, Objection> {
+        match self.objection() {
+            None => Ok(&self.plan),
+            Some(objection) => self.repair().map(|repair| &repair.plan).ok_or(objection),
+        }
+    }
+
+    /// What keeps a controller from the plan of this review. Tell a person, even if there is a
+    /// [next step](Self::next_step).
+    ///
+    /// Work that is left is an objection if the plan makes no progress, and some base is invalid or a free
+    /// service is outside its band.
+    #[must_use]
+    pub fn objection(&self) -> Option<Objection> {
         let is_progress =
             matches!(self.verdict, Verdict::Partly | Verdict::Done) && !self.plan.is_empty();
         let is_idle = self.plan.is_empty() && self.is_clean();
-        self.plan_despite(|drawback| match drawback.concern {
+        let step = self.plan_despite(|drawback| match drawback.concern {
             Concern::Unfinished => is_progress || is_idle,
             Concern::Lock => is_idle,
             _ => false,
-        })
+        });
+        step.err()
+    }
+
+    /// For a rebalance that isn't [approved](Self::approved_plan): the plan that only replaces the
+    /// replicas that are down. It is empty if all of them are held, as during a reboot.
+    ///
+    /// `None` if no replica is down, or if something [stops this plan](Self::is_repair) too.
+    #[must_use]
+    pub fn repair(&self) -> Option<&Repair> {
+        self.repair.as_ref().filter(|_| self.mistakes.is_empty())
+    }
+
+    /// Whether advice brings a plan nearer to its approval: it ends an objection, and adds only milder
+    /// ones. So a series of such advice never returns to earlier settings.
+    #[must_use]
+    pub fn is_nearer_to_approval(&self, advice: &Advice) -> bool {
+        // Each list begins with its worst concern, which is its greatest.
+        let concerns = |review: &Self| -> Vec<_> {
+            review.objections().map(|drawback| Reverse(drawback.concern)).sorted().rev().collect()
+        };
+        concerns(&advice.review) < concerns(self)
     }
 
     /// The plan, unless there is an objection other than the drawbacks that `is_accepted` accepts.
@@ -194,16 +239,25 @@ impl Review {
         if let Some(mistake) = self.mistakes.first() {
             return Err(Objection::Mistake(mistake.clone()));
         }
-        let has_planned_services = self.topology.services().iter().any(Service::is_imagined);
-        if self.needs_unlocking || has_planned_services {
+        if self.is_for_other_cluster() {
             return Err(Objection::OtherCluster);
         }
-        // Remaining problems are only a note, but they rule out the verdict `Ok` too.
-        let mut objections = self.warnings().chain(self.find(Concern::Unfinished));
-        match objections.find(|drawback| !is_accepted(drawback)) {
+        match self.objections().find(|drawback| !is_accepted(drawback)) {
             Some(drawback) => Err(Objection::Drawback(Box::new(drawback.clone()))),
             None => Ok(&self.plan),
         }
+    }
+
+    /// The drawbacks that a person has to accept.
+    fn objections(&self) -> impl Iterator<Item = &Drawback> {
+        // Remaining problems are only a note, but they rule out the verdict `Ok` too.
+        let all = self.warnings().chain(self.find(Concern::Unfinished));
+        let is_repair = self.is_repair();
+        all.filter(move |_| !is_repair)
+    }
+
+    fn is_for_other_cluster(&self) -> bool {
+        self.needs_unlocking || self.topology.services().iter().any(Service::is_imagined)
     }
 
     /// The rules that are in force for the plan.

@@ -99,7 +99,8 @@ impl Setup {
         let result = match setup.resolve(wish) {
             Ok(wish) => setup.with_case(wish, |case| {
                 let emptied = [case.wish.emptied(), &case.options.drain].concat();
-                let location_warnings = &Drawback::of_locations(&case.topology, &emptied);
+                let location_warnings =
+                    &Drawback::of_locations(&case.topology, Some(case.mapping), &emptied);
                 Case { location_warnings, ..case.clone() }.review()
             }),
             Err(error) => Err(Refusal::new(error)),

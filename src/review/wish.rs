@@ -96,6 +96,10 @@ impl Wish {
         matches!(self.operation, Operation::Check)
     }
 
+    pub(super) const fn is_rebalance(&self) -> bool {
+        matches!(self.operation, Operation::Rebalance)
+    }
+
     /// Whether the review is about a change of a mapping, and not about a mapping.
     pub(super) const fn has_moves(&self) -> bool {
         !self.is_bootstrap() && !self.is_check()

@@ -185,9 +185,9 @@ impl Scenario {
         }
         if !plans.is_empty() {
             // To drain a service that an earlier round has added is no slip.
-            drawbacks.extend(Drawback::of_locations(&next.topology, &[]));
+            drawbacks.extend(Drawback::of_locations(&next.topology, Some(&self.mapping), &[]));
         }
-        drawbacks.sort_by_key(|drawback| drawback.concern);
+        drawbacks.sort_by_key(Drawback::rank);
 
         let report = next.check()?;
         let has_warning = drawbacks.iter().any(|drawback| drawback.is_warning);

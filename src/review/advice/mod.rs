@@ -14,7 +14,7 @@ use std::mem;
 use serde::{Serialize, Serializer};
 
 use super::case::Case;
-use super::{Concern, Drawback, Proposal, Review};
+use super::{Concern, Drawback, Proposal, Review, Setting};
 use crate::review::guards::Mistake;
 use crate::util::serialize_object;
 
@@ -119,6 +119,9 @@ impl<'a> Case<'a> {
     pub(super) fn review(&self) -> Result<Review, Box<Refusal>> {
         let review = self.assess().map_err(|error| self.refuse(error))?;
         let mut review = self.with_notes(review);
+        if self.wish.is_rebalance() && review.approved_plan().is_err() {
+            review.repair = self.repair(&review);
+        }
         let mut drawbacks = review.drawbacks.clone();
         for drawback in &mut drawbacks {
             let proposals = mem::take(&mut drawback.proposals);
@@ -195,7 +198,24 @@ impl<'a> Case<'a> {
         };
         proposal.effect = effect;
         let present = if self.wish.is_bootstrap() { &old.exposure } else { self.exposure() };
-        let risks = risks::of_advice(present, old, &review);
+        let mut risks = risks::of_advice(present, old, &review);
+        let is_for_loads = matches!(drawback.concern, Concern::Room | Concern::Load);
+        if is_for_loads && self.is_limited() {
+            risks.splice(..0, self.final_risks(&case).unwrap_or_default());
+        }
         Ok(Trial { case, proposal, review, risks })
+    }
+
+    /// The risks of an `advised` case once all its limited plans are done. The gain of more even loads
+    /// comes only then, too.
+    fn final_risks(&self, advised: &Self) -> Option<Vec<Drawback>> {
+        let complete = |case: &Self| case.with(&[Setting::NoLimit])?.settle().ok();
+        let risks = risks::of_advice(self.exposure(), &complete(self)?, &complete(advised)?);
+        let losses = risks.into_iter().filter(|risk| risk.concern.is_loss());
+        Some(
+            losses
+                .map(|loss| Drawback { text: format!("after all plans, {loss}"), ..loss })
+                .collect(),
+        )
     }
 }

@@ -12,8 +12,8 @@ use crate::util::{grouped, plural};
 pub(super) fn with_price(mut advice: Advice, old: &Review) -> Advice {
     let is_about_safety = advice.concern < Concern::Load;
     let has_sizes = old.target.has_sizes();
-    if has_sizes && old.wish.is_check() {
-        // Without the advice, the mapping stays as it is.
+    if old.wish.is_check() && (has_sizes || old.find(Concern::NewDomain).is_some()) {
+        // Without the advice, the mapping stays as it is. A small new domain can cost most of the room.
         advice.add_room(old.present_space());
     } else if has_sizes || (is_about_safety && raises_shares(old, &advice.review)) {
         // Without sizes, a figure has to assume equal disks. It is worth a line only if a cap gives

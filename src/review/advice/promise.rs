@@ -44,6 +44,9 @@ impl Promise<'_> {
             Concern::WithoutQuorum => {
                 new_check.without_quorum() + drawback.bases <= old_check.without_quorum()
             }
+            Concern::NewDomain => {
+                new_check.count(BreachKind::Crowded) < old_check.count(BreachKind::Crowded)
+            }
             Concern::Removals => new.plan.removals() == 0,
             Concern::Absent => case.empties_services(new),
             Concern::Limit => !new.plan.is_empty(),

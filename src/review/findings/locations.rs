@@ -1,4 +1,4 @@
-//! The warnings about locations that look like a slip. They depend on no mapping and no plan.
+//! The warnings about locations that look like a slip. They depend on no plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -7,6 +7,7 @@ use itertools::Itertools;
 
 use super::machines::{self, folded};
 use crate::cluster::{Domain, Level, Service, Topology, service_label};
+use crate::mapping::PrefixMapping;
 use crate::review::{Concern, Drawback, Slip};
 use crate::util::{Shown, first_few, plural};
 
@@ -20,7 +21,7 @@ const NAME_LENGTHS: RangeInclusive<usize> = 3..=255;
 impl Drawback {
     /// The [warnings about the locations](Concern::Location) of a cluster. `drained` has the exact
     /// names of the services to empty. A review has these warnings too, so this is for a question
-    /// that needs no review.
+    /// that needs no review. A site that holds bases of the `mapping` gets only a note for its name.
     ///
     /// # Examples
     ///
@@ -35,10 +36,14 @@ impl Drawback {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
-    pub fn of_locations(topology: &Topology, drained: &[String]) -> Vec<Self> {
+    pub fn of_locations(
+        topology: &Topology,
+        mapping: Option<&PrefixMapping>,
+        drained: &[String],
+    ) -> Vec<Self> {
         let typed =
             [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
-        let listed = [missing_level(topology), misspelled_site(topology)];
+        let listed = [missing_level(topology), misspelled_site(topology, mapping)];
         typed
             .into_iter()
             .flatten()
@@ -158,15 +163,22 @@ fn missing_level(cluster: &Topology) -> Option<Drawback> {
     Some(Drawback::of_slip(Slip::NoLevel(level), fact).because(reason))
 }
 
-/// A site with one host, and almost the same name as a large site.
-fn misspelled_site(cluster: &Topology) -> Option<Drawback> {
+/// A site with one host, and almost the same name as a large site. This is only a guess, which nobody can
+/// confirm. So it stops no plan once a person has given bases to this site.
+fn misspelled_site(cluster: &Topology, mapping: Option<&PrefixMapping>) -> Option<Drawback> {
     let host_count = |site: &Domain| -> usize {
         let racks = &cluster.domains(Level::Rack)[cluster.parts(site)];
         racks.iter().map(|rack| cluster.parts(rack).len()).sum()
     };
     let sites = cluster.domains(Level::Site);
     let large_sites: Vec<_> = sites.iter().filter(|site| host_count(site) >= MANY_HOSTS).collect();
-    sites.iter().filter(|site| host_count(site) == 1).find_map(|small| {
+    let holds_bases = |site: &Domain| {
+        let mut services = cluster.members(site).iter().map(|&service| cluster.at(service));
+        mapping.is_some_and(|mapping| {
+            services.any(|service| mapping.managed_bases(service.address()).next().is_some())
+        })
+    };
+    let guesses = sites.iter().filter(|site| host_count(site) == 1).filter_map(|small| {
         let large = large_sites.iter().find(|large| is_misspelled(small.name(), large.name()))?;
         let text = format!(
             "site {} has 1 host: is it a misspelling of site {}, which has {}?",
@@ -175,8 +187,10 @@ fn misspelled_site(cluster: &Topology) -> Option<Drawback> {
             host_count(large)
         );
         let slip = Slip::MisspelledSite { small: small.name().into(), large: large.name().into() };
-        Some(Drawback::of_slip(slip, text).with_names([small.name(), large.name()]))
-    })
+        let guess = Drawback::of_slip(slip, text).with_names([small.name(), large.name()]);
+        Some(Drawback { is_warning: !holds_bases(small), ..guess })
+    });
+    guesses.min_by_key(|guess| !guess.is_warning)
 }
 
 /// Whether two names differ only in one character, or in the order of two. Names

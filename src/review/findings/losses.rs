@@ -105,8 +105,11 @@ impl Case<'_> {
             (_, None) => Baseline::Before,
         };
         let mut drawback = loss.warning(baseline);
+        // A loss without a name is one of a level that had none.
+        if let (Some(_), Some(LossKind { level, harm, .. })) = (drawback.domain(), drawback.loss) {
+            drawback.is_warning = self.exposure().is_far_safer_than(&review.exposure, level, harm);
+        }
         if let Loss::Grown(loss) = loss {
-            drawback.is_warning = loss.harm == Harm::Dead || loss.has_doubled();
             // Read alone, the count of a milder domain would pass for the worst one.
             if loss.bases < review.exposure.harmed(loss.level, loss.harm, None) {
                 let fact = format!("more bases depend on a single {}", loss.level);

@@ -7,6 +7,7 @@ mod loads;
 mod locations;
 mod losses;
 mod machines;
+mod new_domains;
 mod notes;
 mod purchase;
 mod shares;
@@ -42,7 +43,7 @@ impl Case<'_> {
         ];
         drawbacks.extend(others.into_iter().flatten());
         drawbacks.extend_from_slice(self.location_warnings);
-        drawbacks.sort_by_key(|drawback| drawback.concern);
+        drawbacks.sort_by_key(Drawback::rank);
         drawbacks
     }
 
@@ -68,6 +69,7 @@ impl Case<'_> {
         }
         notes.extend(self.high_load(&review));
         notes.extend(self.plan_notes(&review));
+        notes.extend(self.new_domains(&review));
         notes.extend(self.gone());
         notes.extend(self.uneven_and_held(&review));
         review.drawbacks.extend(notes);
@@ -75,7 +77,7 @@ impl Case<'_> {
         // These notes come last, since they leave out the losses that other drawbacks name.
         let worst_losses = self.worst_losses(&review);
         review.drawbacks.extend(worst_losses);
-        review.drawbacks.sort_by_key(|drawback| drawback.concern);
+        review.drawbacks.sort_by_key(Drawback::rank);
         review
     }
 }

@@ -82,14 +82,7 @@ impl Decline {
         let mut grown = Vec::new();
         // The worse harm comes first.
         for harm in [Harm::Dead, Harm::WithoutQuorum] {
-            for pair in &levels {
-                let larger = pair.grown(harm);
-                // A slightly larger loss must not hide one that has more than doubled.
-                let doubled = pair
-                    .doubled(harm)
-                    .filter(|_| !larger.as_ref().is_some_and(WorstLoss::has_doubled));
-                grown.extend(larger.into_iter().chain(doubled));
-            }
+            grown.extend(levels.iter().filter_map(|pair| pair.grown(harm)));
         }
         Self { losses, confined, grown }
     }
@@ -118,6 +111,24 @@ impl Exposure {
         });
         let loss = harmless.find_map(|(harm, level)| self.worst_loss(self, level, harm))?;
         Some(WorstLoss { bases: 0, ..loss })
+    }
+
+    /// Whether the worst loss of a level is so much worse in a later state that a person has to decide: it
+    /// destroys more bases, or stops more than twice as many. With two sites, one of them stops each base,
+    /// so these numbers follow the loads, and a shift between the sites is no reason. It is no mere shift if
+    /// more bases have all replicas in one domain.
+    pub(crate) fn is_far_safer_than(&self, after: &Self, level: Level, harm: Harm) -> bool {
+        // The earlier number includes the damaged bases, which a plan may repair.
+        let before =
+            self.at(level).domains.iter().map(|domain| domain.all(harm)).max().unwrap_or(0);
+        let worst = after.at(level).worst(harm).map_or(0, |domain| domain.intact.by(harm));
+        match harm {
+            Harm::Dead => {
+                let pair = Pair { level, before: self.at(level), after: after.at(level) };
+                worst > before || pair.is_more_exposed(harm)
+            }
+            Harm::WithoutQuorum => worst > 2 * before,
+        }
     }
 
     /// The coarsest level at which a loss stops bases in this state, and in neither of the `ends`.
@@ -276,23 +287,6 @@ impl<'a> Pair<'a> {
     /// Whether more bases depend on a single domain in the later state.
     fn is_more_exposed(self, harm: Harm) -> bool {
         self.after.exposed.by(harm) > self.before.exposed.by(harm) + self.before.damaged.by(harm)
-    }
-
-    /// The worst loss that harmed bases and harms more than twice as many, if more bases are exposed.
-    fn doubled(self, harm: Harm) -> Option<WorstLoss> {
-        if !self.is_more_exposed(harm) {
-            return None;
-        }
-        let harmed_before = self.harmed_before(harm);
-        let has_doubled = |domain: &&DomainExposure| {
-            let before = harmed_before.get(&*domain.name).copied().unwrap_or(0);
-            before > 0 && domain.intact.by(harm) > 2 * before
-        };
-        let worst = self
-            .harmful(harm)
-            .filter(has_doubled)
-            .min_by_key(|domain| Reverse(domain.intact.by(harm)))?;
-        Some(self.loss(worst, harm))
     }
 
     fn harmed_before(self, harm: Harm) -> HashMap<&'a str, u32> {
@@ -473,11 +467,6 @@ pub struct WorstLoss {
 }
 
 impl WorstLoss {
-    /// Whether the loss harms more than twice as many bases as before the plan.
-    pub(crate) const fn has_doubled(&self) -> bool {
-        self.bases > 2 * self.before
-    }
-
     /// The sentence without the number before the plan.
     pub(crate) fn effect(&self) -> String {
         let harm = match self.harm {

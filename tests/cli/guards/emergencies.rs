@@ -479,8 +479,7 @@ fn more_hosts_make_a_second_site_vital() {
     answer(meta0(even).current_dir(&folder), 0);
     let cluster = cluster.replace("m.json", "even.json");
     let report = answer(meta0(&format!("grow s2.r.h7.v {cluster}")).current_dir(&folder), 0);
-    assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of rack s2.r would stop "), "{report}");
+    assert!(report.contains("\nnote: + s2.r.h7.v: the loss of rack s2.r would stop "), "{report}");
 }
 
 /// A rack came back with new addresses. It holds few replicas, so nobody is asked about them.

@@ -86,9 +86,10 @@ fn a_repair_is_refused_if_a_loss_destroys_more_bases_than_before_the_outage() {
 }
 
 #[test]
-fn a_repair_is_refused_if_a_loss_stopped_no_base_before_the_outage() {
-    let loss = "y would stop 51 bases (128 now, none before the outage)";
-    assert_warns("x1 x2 x3 x4 y1 y2", "--down x1", loss);
+fn a_repair_that_shifts_bases_between_two_racks_has_a_note() {
+    let text = report("x1 x2 x3 x4 y1 y2", "rebalance --strict --down x1", 0);
+    let loss = "rack y would stop 51 bases (128 now, none before the outage)";
+    assert!(text.contains(&format!("\nnote: the loss of {loss}\n")), "{text}");
 }
 
 #[test]

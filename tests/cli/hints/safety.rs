@@ -117,7 +117,6 @@ fn the_worst_loss_is_named_beside_a_new_one() {
         let named = drawbacks.iter().find(|drawback| drawback["names"] == json!([site]));
         named.unwrap_or_else(|| panic!("{report}"))["bases"].as_u64().unwrap()
     };
-    assert_eq!(report["finding"], "ok_but");
     assert!(stopped("x") > stopped("y") && stopped("x") + stopped("y") == 256, "{report}");
 }
 

@@ -153,7 +153,8 @@ fn what_is_left_is_written_and_told() {
 
     fs::remove_file(folder.path().join("new.json")).unwrap();
     let strict = answer(meta0(&format!("{arguments} --strict")).current_dir(&folder), 1);
-    assert_eq!(strict, report);
+    assert_eq!(strict.lines().next(), report.lines().next());
+    assert!(strict.contains("\nnote: --strict rejects this plan\n"), "{strict}");
     assert_eq!(names_in(folder.path()), ["new.json"], "a strict run writes what it can");
 }
 

@@ -107,10 +107,11 @@ fn a_warning_about_the_input_changes_the_first_word_and_fails_a_strict_plan() {
 }
 
 #[test]
-fn a_loss_without_a_repair_begins_with_its_answer_and_has_the_cure() {
+fn a_loss_without_a_repair_is_no_plain_ok_and_has_the_cure() {
     let cluster = Cluster::new("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v");
     let (text, status) = cluster.run("lose x --at-most site=1");
-    assert!(status == 0 && text.starts_with("OK: without x, every base keeps"), "{text}");
+    assert!(status == 0 && text.starts_with("OK, BUT without x, no repair"), "{text}");
+    assert!(text.contains("\nwithout x, every base keeps its quorum\n"), "{text}");
     assert!(text.contains("problem: without x, no repair"), "{text}");
     assert_eq!(hints(&text)[0], hints(&cluster.text("rebalance --down x --at-most site=1"))[0]);
 }

@@ -267,3 +267,77 @@ fn a_bootstrap_waits_for_the_racks_that_are_still_locked() {
     );
     answer(&mut bootstrap("--drain r2"), 0);
 }
+
+#[test]
+fn strict_names_the_repair_and_the_cap_that_accepts_its_price() {
+    let cluster = Cluster::new(&racks(&[4, 4, 2]), "");
+    let report = cluster.json("rebalance --down h8 --strict", 1);
+    assert_eq!(hinted_options(finding(&report, "room").unwrap()), "--at-most rack=1");
+    cluster.text("rebalance --down h8 --strict --at-most rack=1", 0);
+    let hint = finding(&report, "strict").unwrap()["hint"].as_str().unwrap();
+    assert!(hint.starts_with("`meta0 decommission 10.0.0.8:1` "), "{hint}");
+    cluster.text("decommission 10.0.0.8:1 --down h8 --strict", 0);
+    // A host that is up can wait for a person.
+    cluster.text("decommission 10.0.0.8:1 --strict", 1);
+}
+
+#[test]
+fn monitors_name_the_domain_that_has_tightened_a_cap() {
+    let without_sizes = |sizes| racks(sizes).replace(",size_tb", "").replace(",16\n", "\n");
+    let cluster = Cluster::new(&without_sizes(&[4, 4]), "");
+    fs::write(cluster.0.path().join("s"), without_sizes(&[4, 4, 1])).unwrap();
+    for command in ["check", "check --cron", "check --format nagios"] {
+        let text = cluster.text(command, 1);
+        assert!(text.lines().next().unwrap().contains("with rack r2, "), "{text}");
+    }
+    let text = cluster.text("check", 1);
+    assert!(
+        text.contains(" with 256 moves") && text.contains("but this leaves room for "),
+        "{text}"
+    );
+    assert!(text.contains("hint: --drain r2 "), "{text}");
+    cluster.text("check --drain r2", 0);
+
+    // Racks that have their shares are no cause of a poor mapping.
+    let poor = Cluster::new(&racks(&[5, 2, 2]), "--at-most rack=2");
+    assert!(!poor.text("check", 1).contains("with rack"));
+}
+
+#[test]
+fn a_limited_plan_has_the_place_and_the_trade_off_of_the_complete_one() {
+    let cluster = Cluster::new(&racks(&[4, 4]), "");
+    let report = cluster.json("rebalance --add r2.h9.d --max-moves 10", 0);
+    let warning = finding(&report, "room").unwrap();
+    assert!(warning["text"].as_str().unwrap().ends_with(" rack r2"), "{warning}");
+    assert!(
+        warning["hint"].as_str().unwrap().contains("after all plans, the loss of "),
+        "{warning}"
+    );
+}
+
+#[test]
+fn a_loss_whose_repair_has_a_warning_is_no_plain_ok() {
+    let cluster = Cluster::new(&racks(&[4, 4, 4]), "");
+    assert_eq!(cluster.json("lose h9 h10 h11", 0)["finding"], "ok_but");
+    assert_eq!(cluster.json("lose h9", 0)["finding"], "ok");
+}
+
+#[test]
+fn a_guessed_typo_is_a_note_once_the_site_holds_bases() {
+    let sites = ["gra", "gra", "gra", "rbx", "rbx", "rbx", "sbg", "sbg", "sbg", "fra"];
+    let list = |hosts: usize| {
+        let rows = sites[..hosts]
+            .iter()
+            .enumerate()
+            .map(|(host, site)| format!("10.0.0.{host}:1,{site}.r.h{host}.d"));
+        format!("address,location\n{}\n", rows.format("\n"))
+    };
+    let severity = |cluster: &Cluster, status| {
+        finding(&cluster.json("rebalance --strict", status), "location").unwrap()["severity"]
+            .clone()
+    };
+    assert_eq!(severity(&Cluster::new(&list(10), ""), 0), "note");
+    let joining = Cluster::new(&list(9), "");
+    fs::write(joining.0.path().join("s"), list(10)).unwrap();
+    assert_eq!(severity(&joining, 1), "warning");
+}

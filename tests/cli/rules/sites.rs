@@ -79,19 +79,14 @@ fn a_cap_for_an_unknown_name_is_an_error_even_in_a_file() {
 }
 
 #[test]
-fn a_backup_site_that_becomes_vital_makes_a_cluster_less_safe() {
+fn a_backup_site_that_becomes_vital_gets_a_note_with_its_cap() {
     let cluster = Cluster::new(&[("main", 6), ("backup", 3)], "--at-most site=2");
     cluster.list(&[("main", 6), ("backup", 4)]);
     let report = answer(&mut cluster.rebalance("--at-most site=2"), 0);
     let stopped = cluster.counts("backup").into_iter().filter(|&count| count > 1).count();
-    let first = format!("OK, BUT the loss of rack backup.r would stop {stopped} bases");
-    assert!(stopped > 0 && report.starts_with(&first), "{report}");
-    let refused = cluster.rebalance("--at-most site=2 --strict").assert().code(1);
-    let output = refused.get_output();
-    assert!(
-        String::from_utf8_lossy(&output.stdout).contains("the loss of rack backup.r"),
-        "{output:?}"
-    );
+    let note = format!("note: the loss of rack backup.r would stop {stopped} bases (none before)");
+    assert!(report.contains(&format!("{note}\n  hint: --at-most backup=1 ")), "{report}");
+    answer(&mut cluster.rebalance("--at-most site=2 --strict"), 0);
     answer(&mut cluster.rebalance("--at-most site=2,backup=1 --strict"), 0);
     assert_eq!(cluster.counts("backup"), [1; 256]);
 }

@@ -135,7 +135,11 @@ fn assert_operation_agrees(
         assert!(answer["error"].is_object(), "{command}");
         return;
     };
-    assert!(is_first_word(&answer["finding"], &json!(review.verdict)), "{command}");
+    assert_eq!(answer["finding"], first_word(&json!(review.verdict), &answer), "{command}");
+    let passes = files.report(&format!("{command} --strict"))["ok"] == true;
+    if review.mistakes.is_empty() {
+        assert_eq!(passes, review.approved_plan().is_ok(), "{command}");
+    }
     assert_eq!(answer["drawbacks"], json!(review.drawbacks), "{command}");
     assert_eq!(files.read("p.json").trim_end(), review.plan.to_json().trim_end(), "{command}");
 
@@ -218,7 +222,7 @@ fn assert_outlive_agrees(files: &Files<'_>, setup: &Setup) {
 fn assert_lose_agrees(files: &Files<'_>, service: &str) {
     let lose = files.report(&format!("lose {service}"));
     let rebalance = files.report(&format!("rebalance --down {service}"));
-    assert!(is_first_word(&rebalance["finding"], &lose["repair"]), "{service}");
+    assert_eq!(rebalance["finding"], first_word(&lose["repair"], &rebalance), "{service}");
     for key in ["/moves", "/drawbacks", "/advice", "/after/tolerated"] {
         assert_eq!(lose.pointer(key), rebalance.pointer(key), "{service}: {key}");
     }
@@ -261,12 +265,15 @@ fn a_setup_has_the_mistakes_of_the_program() {
     }
 }
 
-/// Whether a report may begin with this word for the verdict of a review. A warning about the input
-/// adds a `BUT`.
-fn is_first_word(finding: &Value, verdict: &Value) -> bool {
-    match verdict.as_str().unwrap_or_default() {
-        "done" => finding == "planned",
-        "ok" => finding == "ok" || finding == "ok_but",
-        _ => finding == verdict,
+/// The first word of a report for the verdict of its review. A stated cap that costs safety adds a `BUT`
+/// if it is the main drawback.
+fn first_word(verdict: &Value, report: &Value) -> Value {
+    let is_main_cap =
+        |drawback: &Value| drawback["concern"] == "loose_cap" && drawback["relevance"] == "main";
+    let has_but = report["drawbacks"].as_array().is_some_and(|all| all.iter().any(is_main_cap));
+    match verdict.as_str() {
+        Some("done") => json!("planned"),
+        Some("ok") if has_but => json!("ok_but"),
+        _ => verdict.clone(),
     }
 }

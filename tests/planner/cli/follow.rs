@@ -22,7 +22,8 @@ pub(super) fn command_hints(hints: &str) -> Vec<String> {
 }
 
 fn only_changes_command(hint: &str) -> bool {
-    let starts = ["--", "`meta0 rebalance", "leave out --", "not advised: --"];
+    let starts =
+        ["--", "`meta0 rebalance", "`meta0 decommission", "leave out --", "not advised: --"];
     let is_about_options = starts.iter().any(|start| hint.starts_with(start));
     is_about_options && !hint.contains("unlock") && !hint.contains("to try it first")
 }
@@ -41,6 +42,10 @@ fn follow_one(command: &str, hint: &str) -> String {
         parts.retain(|part| part != "only");
     }
 
+    if let Some(decommission) = hint.strip_prefix("`meta0 decommission") {
+        parts[0] = format!("decommission{}", decommission.split('`').next().unwrap());
+        parts.retain(|part| !part.starts_with("max-moves"));
+    }
     let words = first_line(hint).split([' ', '`']).map(|word| word.trim_end_matches([',', '.']));
     let mut leaves_out = false;
     for (word, next_word) in words.chain([""]).tuple_windows() {

@@ -13,4 +13,5 @@ mod verdict;
 
 mod clusters;
 mod follow;
+mod objections;
 mod run;

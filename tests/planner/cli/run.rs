@@ -45,11 +45,7 @@ pub(super) fn rules_file(instance: &Instance) -> Value {
     file
 }
 
-/// Whether a report has no problem and no warning. The first word of `lose` is about the loss, so the
-/// findings about its repair don't count.
+/// Whether a report has no problem and no warning.
 pub(super) fn deserves_ok(report: &Value) -> bool {
-    let is_about_repair = |note: &Value| {
-        note["about"] == "repair" || note["text"].as_str().unwrap().starts_with("with the repair")
-    };
-    notes(report).iter().all(|note| note["severity"] == "note" || is_about_repair(note))
+    notes(report).iter().all(|note| note["severity"] == "note")
 }

@@ -16,12 +16,12 @@ use crate::program::meta0;
 const CONFIRMATIONS: &str = "--missing place --dead recreate --unknown evacuate --coarser split";
 
 #[test]
-fn a_harmless_loss_is_ok_although_no_repair_is_possible() {
+fn a_harmless_loss_is_no_plain_ok_if_no_repair_is_possible() {
     let folder = tempfile::tempdir().unwrap();
     let instance = Instance::new(topology("a=v1 b=v0"), mapping(0, ": b"), rules(2, 1));
     write_cluster(folder.path(), &instance);
     let command = "lose a --mapping m.json --services s.json --digits 0 --replicas 2";
-    assert_eq!(run_in_both_formats(folder.path(), command).unwrap()["finding"], "ok");
+    assert_eq!(run_in_both_formats(folder.path(), command).unwrap()["finding"], "ok_but");
 }
 
 #[test]

@@ -1,17 +1,26 @@
 //! A controller that takes each next step gets through ordinary events without a person.
 
+use std::num::NonZeroU16;
+use std::ops::Range;
+
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::review::{Concern, Objection, Relevance, Review, Wish};
-use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions};
+use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Service, Topology};
 use rand::RngExt;
-use rand::seq::index;
+use rand::rngs::StdRng;
+use rand::seq::{IndexedRandom, index};
 use serde_json::json;
 
 use super::cases;
 use crate::domains::put_locked;
+use crate::figures;
 use crate::instance::Cluster;
-use crate::notation::digits;
+use crate::notation::{self, digits, topology};
+
+fn rebalance(setup: &Setup) -> Review {
+    setup.review(&Wish::rebalance()).unwrap()
+}
 
 /// Carries out the next step, which has to move replicas. The night after it has nothing to do.
 fn advance(setup: &mut Setup, case: &str) {
@@ -41,9 +50,8 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
         };
         let hosts_per_rack = rng.random_range(least_hosts..=least_hosts + 2);
         let mut cluster = Cluster::regular(racks, hosts_per_rack, rng.random_range(1..=3));
-        // The smaller of two sites is a backup: without its cap, a person has to decide when its loss
-        // first stops a base. So is one site in half of the clusters with two equal ones.
-        let has_backup = matches!(racks, [main, other] if rng.random() || main > other);
+        // In half of the clusters with two sites, one is a backup.
+        let has_backup = racks.len() == 2 && rng.random();
         let file: RulesFile = serde_json::from_value(if has_backup {
             json!({"at_most": {"s1": 1}})
         } else {
@@ -78,21 +86,43 @@ fn a_controller_gets_through_a_growth_and_a_dead_host() {
     }
 }
 
-/// The review of a rebalance after the first of two racks has got more hosts. Each rack had two.
-fn two_racks_with_new_hosts(count: usize) -> Review {
+#[test]
+fn a_shift_between_two_racks_is_a_note() {
     let mut cluster = Cluster::regular(&[2], 2, 1);
     cluster.add_host(1);
     let mapping = cluster.bootstrap(digits(2), 0);
-    (0..count).for_each(|_| cluster.add_host(0));
-    let setup = Setup::new(cluster.topology(), mapping, RebalanceOptions::default());
-    setup.review(&Wish::rebalance()).unwrap()
+    (0..3).for_each(|_| cluster.add_host(0));
+    let review = rebalance(&Setup::new(cluster.topology(), mapping, RebalanceOptions::default()));
+    let loss = review.find(Concern::LargerLoss).unwrap();
+    assert_eq!((loss.bases, review.safety.grown[0].before), (224, 51));
+    assert!(review.approved_plan().is_ok() && loss.relevance == Relevance::Normal);
 }
 
 #[test]
-fn a_loss_that_stops_more_than_twice_as_many_bases_needs_a_person() {
-    let review = two_racks_with_new_hosts(3);
+fn a_backup_site_that_becomes_vital_is_a_note_with_its_cap() {
+    let mut cluster = Cluster::regular(&[1, 1], 3, 1);
+    (0..3).for_each(|_| cluster.add_host(0));
+    let mapping = cluster.bootstrap(digits(2), 0);
+    cluster.add_host(1);
+    let review = rebalance(&Setup::new(cluster.topology(), mapping, RebalanceOptions::default()));
+    assert!(review.approved_plan().is_ok());
+    let advice = review.advice_against(review.find(Concern::QuorumLoss).unwrap()).unwrap();
+    assert_eq!(json!(advice.proposal.settings), json!([{"at_most": [{}, {"s1": 1}]}]));
+}
+
+#[test]
+fn a_worst_loss_that_stops_more_than_twice_as_many_bases_needs_a_person() {
+    let racks = "a=r1.h1.v b=r1.h2.v c=r1.h3.v d=r2.h4.v e=r2.h5.v f=r3.h6.v";
+    let limited = |max_load: u8| topology(&format!("{racks}<{max_load}"));
+    let mapping =
+        PrefixMapping::bootstrap(&limited(14), digits(1), &BootstrapOptions::default()).unwrap();
+    let review = |max_load| {
+        rebalance(&Setup::new(limited(max_load), mapping.clone(), RebalanceOptions::default()))
+    };
+    assert_eq!(review(12).find(Concern::LargerLoss).unwrap().bases, 4);
+    assert_eq!(review(12).objection(), None);
+    let review = review(11);
     let loss = review.find(Concern::LargerLoss).unwrap();
-    assert_eq!((loss.bases, review.safety.grown[0].before), (224, 51));
     assert_eq!(review.next_step(), Err(Objection::Drawback(Box::new(loss.clone()))));
 }
 
@@ -115,11 +145,231 @@ fn a_loss_that_follows_the_loads_is_a_note_of_the_short_report() {
 }
 
 #[test]
-fn an_empty_plan_needs_a_person_if_a_hold_keeps_replicas_down() {
-    let cluster = Cluster::regular(&[1], 4, 1);
-    let topology = cluster.topology().with_down_named(cluster.host(0)).unwrap();
-    let options = RebalanceOptions::new(cluster.rules()).hold(cluster.host(0));
-    let setup = Setup::new(topology, cluster.bootstrap(digits(1), 0), options);
-    let review = setup.review(&Wish::rebalance()).unwrap();
-    assert!(review.plan.is_empty() && review.next_step().is_err());
+fn a_host_that_is_down_and_held_is_a_quiet_step_unless_bases_have_stopped() {
+    let cluster = Cluster::regular(&[1], 5, 1);
+    let rebooting = |hosts: Vec<String>| {
+        let topology = cluster.topology().with_down_named(&hosts).unwrap();
+        let options = RebalanceOptions::default().hold(hosts);
+        rebalance(&Setup::new(topology, cluster.bootstrap(digits(1), 0), options))
+    };
+    let review = rebooting(cluster.host(0));
+    assert!(review.next_step().unwrap().is_empty() && review.objection().is_some());
+    assert!(rebooting([cluster.host(0), cluster.host(1)].concat()).next_step().is_err());
+}
+
+/// Three racks of three hosts. The third is drained, which needs a person, and `dead` services are down.
+fn blocked(dead: &[&str]) -> Setup {
+    let cluster = Cluster::regular(&[3], 3, 1);
+    let topology = cluster.topology().with_down_named(dead).unwrap();
+    Setup::new(
+        topology,
+        cluster.bootstrap(digits(2), 0),
+        RebalanceOptions::default().drain(["s0.r2"]),
+    )
+}
+
+#[test]
+fn a_blocked_rebalance_leaves_the_repair_and_shows_its_objection() {
+    let setup = blocked(&["h0d0"]);
+    let review = rebalance(&setup);
+    let step = review.next_step().unwrap();
+    assert!(step.changes().all(|change| change.from == Some("h0d0")));
+    assert_eq!(step.moves(), setup.mapping.managed_bases("h0d0").count());
+    assert!(
+        matches!(review.objection(), Some(Objection::Drawback(loss)) if loss.concern == Concern::QuorumLoss)
+    );
+    assert!(rebalance(&blocked(&[])).next_step().is_err());
+}
+
+#[test]
+fn a_repair_keeps_the_limit_on_moves() {
+    let mut setup = blocked(&["h0d0"]);
+    setup.options = setup.options.max_moves(10);
+    setup.topology = notation::with_services(
+        &setup.topology,
+        setup
+            .topology
+            .services()
+            .iter()
+            .cloned()
+            .chain([Service::new("odd", "s0.R1.h.v".parse().unwrap())]),
+    );
+    let review = rebalance(&setup);
+    assert!(review.objection().is_some());
+    assert_eq!(review.next_step().unwrap().moves(), 10);
+}
+
+#[test]
+fn few_things_stop_a_repair() {
+    let is_stopped = |setup: &Setup| rebalance(setup).next_step().is_err();
+    let dead_host = || blocked(&["h0d0"]);
+    assert!(!is_stopped(&dead_host()));
+    assert!(is_stopped(&blocked(&["s0.r0"])), "a whole rack");
+    assert!(is_stopped(&blocked(&["h0d0", "h1d0"])), "bases would be restored");
+    assert!(is_stopped(&dead_host().with_mark("another run", true)));
+
+    let mut planned = dead_host();
+    planned.topology = planned.topology.imagine(["s0.r0.new.v".parse().unwrap()]).unwrap();
+    assert!(is_stopped(&planned), "a cluster that doesn't exist");
+    let mut truncated = dead_host();
+    truncated.topology = truncated.topology.without_named(["h3d0"]).unwrap();
+    assert!(is_stopped(&truncated), "a mistake");
+}
+
+#[test]
+fn the_last_host_of_a_rack_is_repaired_after_the_others() {
+    let mut setup = blocked(&[]);
+    for host in ["h0d0", "h3d0", "h6d0"] {
+        setup.topology = setup.topology.with_down_named([host]).unwrap();
+        setup.mapping = setup.mapping.apply(rebalance(&setup).next_step().unwrap()).unwrap();
+        assert_eq!(setup.mapping.managed_bases(host).count(), 0);
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Event {
+    Growth,
+    PutLock,
+    Drain,
+    Death,
+    Reboot,
+}
+
+/// A cluster without rules, and a controller that takes one step after each event.
+struct Life {
+    services: Vec<Service>,
+    mapping: PrefixMapping,
+    drained: Vec<String>,
+    disks: usize,
+}
+
+impl Life {
+    fn draw(rng: &mut StdRng) -> Self {
+        let mapping = PrefixMapping::new(digits(if rng.random_ratio(1, 8) { 2 } else { 1 }));
+        let disks = rng.random_range(1..=2);
+        let mut life = Self { services: Vec::new(), mapping, drained: Vec::new(), disks };
+        for (site, &racks) in SHAPES.choose(rng).unwrap().iter().enumerate() {
+            for rack in 0..racks {
+                for _ in 0..rng.random_range(1..=4) {
+                    life.add_host(&format!("s{site}.r{rack}"), rng);
+                }
+            }
+        }
+        while life.open_hosts().len() < 5 {
+            life.add_host("s0.r0", rng);
+        }
+        let options = BootstrapOptions::default();
+        life.mapping =
+            PrefixMapping::bootstrap(&life.topology(), life.mapping.digits(), &options).unwrap();
+        life
+    }
+
+    fn add_host(&mut self, rack: &str, rng: &mut StdRng) {
+        let host = self.services.len() / self.disks;
+        let weight = NonZeroU16::new(rng.random_range(1..=2)).unwrap();
+        for disk in 0..self.disks {
+            let location = format!("{rack}.h{host}.d{disk}").parse().unwrap();
+            self.services
+                .push(Service::new(format!("h{host}d{disk}"), location).with_weight(weight));
+        }
+    }
+
+    fn topology(&self) -> Topology {
+        Topology::new(self.services.clone()).unwrap()
+    }
+
+    /// The services of each host that can get replicas.
+    fn open_hosts(&self) -> Vec<Range<usize>> {
+        let is_open = |service: &Service| {
+            service.is_up()
+                && !service.is_put_locked()
+                && !self.drained.iter().any(|name| name == service.address())
+        };
+        let firsts = (0..self.services.len()).step_by(self.disks);
+        firsts
+            .filter(|&first| is_open(&self.services[first]))
+            .map(|first| first..first + self.disks)
+            .collect()
+    }
+
+    /// Lets an event happen, and returns the services to hold. At least three hosts stay open.
+    fn undergo(&mut self, event: Event, rng: &mut StdRng) -> Vec<String> {
+        let host = self.open_hosts().choose(rng).unwrap().clone();
+        let names = self.services[host.clone()]
+            .iter()
+            .map(|service| service.address().to_owned())
+            .collect_vec();
+        match event {
+            Event::Growth => {
+                let known =
+                    self.services.choose(rng).unwrap().location().tokens().take(2).join(".");
+                let any = format!("s{}.r{}", rng.random_range(0..3), rng.random_range(0..3));
+                self.add_host(if rng.random_bool(0.8) { &known } else { &any }, rng);
+            }
+            Event::Drain => self.drained.extend(names.clone()),
+            Event::PutLock => self.edit(host, |service| service.with_put_locked(true)),
+            Event::Death | Event::Reboot => self.edit(host, |service| service.with_up(false)),
+        }
+        if event == Event::Reboot { names } else { Vec::new() }
+    }
+
+    fn edit(&mut self, host: Range<usize>, edit: impl Fn(Service) -> Service) {
+        for service in &mut self.services[host] {
+            *service = edit(service.clone());
+        }
+    }
+
+    fn replicas_down(&self) -> usize {
+        let down = self.services.iter().filter(|service| !service.is_up());
+        down.map(|service| self.mapping.managed_bases(service.address()).count()).sum()
+    }
+}
+
+#[test]
+fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
+    use Event::{Death, Drain, Growth, PutLock, Reboot};
+    let mut repairs = 0;
+    let mut refused_growths = 0;
+    for (seed, mut rng) in cases(3_000) {
+        let mut life = Life::draw(&mut rng);
+        let mut was_blocked = false;
+        for night in 0..12 {
+            let can_close = life.open_hosts().len() > 3;
+            let events = if can_close {
+                &[Growth, Growth, PutLock, Drain, Death, Death, Reboot][..]
+            } else {
+                &[Growth]
+            };
+            let event = *events.choose(&mut rng).unwrap();
+            let held = life.undergo(event, &mut rng);
+            let options = RebalanceOptions::default().drain(&life.drained).hold(&held);
+            let review = rebalance(&Setup::new(life.topology(), life.mapping.clone(), options));
+            let case = format!("seed {seed}, night {night}, {event:?}: {review:?}");
+
+            match review.next_step() {
+                Ok(plan) => life.mapping = life.mapping.apply(plan).unwrap(),
+                Err(_) => assert!(event != Reboot || life.replicas_down() == 0, "{case}"),
+            }
+            for service in &mut life.services {
+                if held.iter().any(|name| name == service.address()) {
+                    *service = service.clone().with_up(true);
+                }
+            }
+            assert_eq!(life.replicas_down(), 0, "{case}");
+
+            let objection = review.objection();
+            let is_ordinary = matches!(event, Growth | PutLock) && !review.plan.is_empty();
+            if let Some(objection) = objection.as_ref().filter(|_| is_ordinary && !was_blocked) {
+                assert!(
+                    matches!(objection, Objection::Drawback(cause) if cause.concern == Concern::Room),
+                    "{case}"
+                );
+                refused_growths += 1;
+            }
+            was_blocked = objection.is_some();
+            repairs += u32::from(was_blocked && event == Death);
+        }
+    }
+    figures::coverage("repairs beside an objection", repairs);
+    figures::quality("growths refused for the room", refused_growths);
 }

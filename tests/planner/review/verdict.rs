@@ -7,6 +7,7 @@ use super::claim::Claim;
 use super::recount::{Loss, Replicas, Restores};
 use super::sample::{Tally, advice_of, for_all_outcomes, for_all_reviews, reviews_of};
 use super::scene::Operation;
+use crate::domains;
 
 /// Whether a larger loss needs no warning: it stopped bases before, and stops at most twice as many.
 fn is_only_a_note(loss: Loss, before: &Replicas, after: &Replicas) -> bool {
@@ -54,10 +55,16 @@ struct Grounds {
 }
 
 #[test]
-fn a_plan_is_approved_exactly_if_it_is_ok_and_the_input_has_no_mistake() {
+fn a_plan_is_approved_exactly_if_it_is_ok_or_a_repair_and_the_input_has_no_mistake() {
     let mut seen = Tally::new();
-    for_all_reviews(|_, review| {
-        let is_ok = review.verdict == Verdict::Ok;
+    for_all_reviews(|scene, review| {
+        if review.is_repair() {
+            let restores = Restores::new(&scene.mapping, &review.after, &scene.topology);
+            assert!(restores.from_nothing.is_empty() && restores.from_minority.is_empty());
+            let mut leavers = review.plan.changes().map(|change| change.from.unwrap());
+            assert!(leavers.all(|name| !domains::find(&scene.topology, name).unwrap().is_up()));
+        }
+        let is_ok = review.verdict == Verdict::Ok || review.is_repair();
         let has_mistakes = !review.mistakes.is_empty();
         let expected = (is_ok && !has_mistakes).then_some(&review.plan);
         assert_eq!(review.approved_plan().ok(), expected);
@@ -80,12 +87,28 @@ fn each_loss_has_the_number_of_bases_of_the_recount() {
             seen.add(claim.drawback.concern);
         }
     };
-    for_all_outcomes(|_, outcome| {
+    for_all_outcomes(|scene, outcome| {
         for review in reviews_of(outcome) {
             assert_numbers(&review.drawbacks, review);
         }
         for advice in advice_of(outcome) {
-            assert_numbers(&advice.risks, &advice.review);
+            let (last, next): (Vec<_>, Vec<_>) = advice
+                .risks
+                .iter()
+                .cloned()
+                .partition(|risk| risk.text.starts_with("after all plans"));
+            assert_numbers(&next, &advice.review);
+            if !last.is_empty() {
+                let mut setup = scene.setup();
+                setup.topology = advice.review.topology.clone();
+                setup.options = advice
+                    .review
+                    .options
+                    .clone()
+                    .max_moves(usize::MAX)
+                    .max_moves_per_base(usize::MAX);
+                assert_numbers(&last, &setup.review(&scene.wish).unwrap());
+            }
         }
     });
     seen.assert_has([

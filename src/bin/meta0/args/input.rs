@@ -15,6 +15,7 @@ use crate::args::no_effect::host_option_note;
 use crate::args::rules::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::cluster::planned::{Added, parse_pattern};
+use crate::cluster::warnings::location_notes;
 use crate::failure::{Failure, Kind};
 use crate::input::{FileKind, Input};
 use crate::output::{Named, Output, reject_shared_stdin};
@@ -110,10 +111,15 @@ impl InputArgs {
     /// locations, the mistakes, the obsolete names of the rules file, and an unused
     /// `--location-from-address`.
     pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Result<Vec<Note>, Failure> {
-        let slips = Drawback::of_locations(&cluster.topology, setup.options.get_drain());
+        let slips = Drawback::of_locations(
+            &cluster.topology,
+            Some(&setup.mapping),
+            setup.options.get_drain(),
+        );
         let mut warnings = cluster.location_warnings(&slips);
 
         warnings.extend(self.confirm.inspect(setup)?);
+        warnings.extend(location_notes(&slips, &cluster.topology));
         warnings.extend(cluster.obsolete.clone());
         warnings.extend(host_option_note(cluster));
         Ok(warnings)

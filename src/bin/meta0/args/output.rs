@@ -80,7 +80,8 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub(crate) page: PageArgs,
 
-    /// Exit with status 1 if problems are left, or the report has a warning
+    /// Exit with status 1 if problems are left, or the report has a warning. A plan that only replaces
+    /// replicas that are down passes
     #[arg(long, help_heading = "Output")]
     pub(crate) strict: bool,
 

@@ -18,7 +18,7 @@ pub(crate) fn location_warnings(
     added: &[Added],
 ) -> Vec<Note> {
     let mut notes = Vec::new();
-    for warning in drawbacks {
+    for warning in drawbacks.iter().filter(|drawback| drawback.is_warning) {
         let remedy = || Hint::from(slip_remedy(warning, cluster));
         let reason = warning.reason().map(str::to_owned);
         match &warning.slip {
@@ -34,6 +34,15 @@ pub(crate) fn location_warnings(
         }
     }
     notes.into_iter().map(Note::warning).collect()
+}
+
+/// The same for those that are no warnings.
+pub(crate) fn location_notes(drawbacks: &[Drawback], cluster: &Topology) -> Vec<Note> {
+    let guesses =
+        drawbacks.iter().filter(|drawback| drawback.slip.is_some() && !drawback.is_warning);
+    guesses
+        .map(|guess| location_note(guess.fact().to_owned(), slip_remedy(guess, cluster)))
+        .collect()
 }
 
 /// A note for each pattern that has a `short` location. A list can have planned services too, which
@@ -61,7 +70,7 @@ fn shortest<'a>(locations: impl IntoIterator<Item = &'a Location>) -> Option<&'a
 
 /// The warning about a planned location that lacks a part, as the hint of an error.
 pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
-    let warnings = Drawback::of_locations(cluster, &[]);
+    let warnings = Drawback::of_locations(cluster, None, &[]);
     let short = warnings.iter().find_map(|warning| match &warning.slip {
         Some(Slip::LackingPart(short)) => Some(short),
         _ => None,

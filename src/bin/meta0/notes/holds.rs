@@ -24,7 +24,9 @@ pub(crate) fn stored_hold_hint(
     let mut stored = rules.stored.held.clone();
     stored.retain(|name| !typed.contains(name));
     let ended = matching(&stored, &review.topology, |hold| named.contains(hold));
-    let step = rules.ending_holds(&ended)?;
+    let ends_typed = !typed.is_empty() && !stored.is_empty();
+    let step =
+        rules.ending_holds(&ended).or_else(|| ends_typed.then(|| "leave out --hold".into()))?;
     // The advice has ended all holds, so its promise may be false beside one that stays.
     match review.advice_against(drawback) {
         Some(advice) if ended.len() == stored.len() => {

@@ -4,6 +4,7 @@ mod difference;
 mod files;
 mod journal;
 
+use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::reports::BreachKind;
 use meta0::review::{Concern, Mistake, Refusal, Review, ReviewError, Wish};
@@ -18,13 +19,15 @@ pub(crate) use self::journal::{Journal, interrupted_note};
 use crate::args::Cluster;
 use crate::args::{InputArgs, PlanArgs, Unknown, reject};
 use crate::failure::Failure;
+use crate::failure::advice::SAME_INPUT;
 use crate::live::running::run_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
 use crate::output::{Output, Staged};
-use crate::report::{Assessment, Verdict};
+use crate::report::{Assessment, Report, Verdict};
 use crate::system::parallel::both;
-use crate::text::note::Note;
+use crate::text::note::{KEEP_OPTIONS, Note};
+use crate::text::words::quoted_name;
 
 /// The arguments of a planning command, and the input that they name.
 #[derive(Debug)]
@@ -128,10 +131,34 @@ impl<'a> PlanContext<'a> {
         let notes = staged.notes.iter().filter(|note| note.about != PEER_DOWN).cloned();
         report.notes.extend(notes);
         if args.strict {
-            report = report.strict();
+            report = self.strict(report, &review);
         }
         staged.commit()?;
         report.print(&assessment.json(), args.report.format, to_stderr)
+    }
+
+    /// Applies `--strict` to a report. If its plan fails, a note says how to go on.
+    fn strict<'r>(&self, report: Report<'r>, review: &Review) -> Report<'r> {
+        // The library knows nothing of the warnings about a table.
+        let is_list_clean = !self.cluster.notes.iter().any(Note::is_warning);
+        if review.is_repair() && is_list_clean {
+            return report;
+        }
+        let report = report.strict();
+        if report.passes() || !Verdict::for_plan(review.verdict).is_ok() {
+            return report;
+        }
+
+        let repair = review.repair().filter(|repair| is_list_clean && !repair.services.is_empty());
+        let repair = repair.map(|repair| {
+            let names = repair.services.iter().map(|name| quoted_name(name)).join(" ");
+            let options = &self.setup.options;
+            let is_limited = options.get_max_moves().or(options.get_max_moves_per_base()).is_some();
+            let others = if is_limited { SAME_INPUT } else { KEEP_OPTIONS };
+            format!("`meta0 decommission {names}` only replaces the replicas that are down, and passes{others}")
+        });
+        let note = Note::new("strict", "--strict rejects this plan").hints(repair);
+        report.notes([note.hint("leave out --strict if you accept the plan as it is")])
     }
 
     fn assessment<'r>(&'r self, command: &'static str, review: &'r Review) -> Assessment<'r> {
@@ -163,7 +190,8 @@ impl<'a> PlanContext<'a> {
         }
         notes.extend_from_slice(&self.notes);
         let weight_source = rule_args.weight_source(&self.cluster);
-        Assessment { notes, weight_source, warnings: &self.warnings, ..assessment }
+        let is_strict = self.args.strict && !review.is_repair();
+        Assessment { notes, weight_source, warnings: &self.warnings, is_strict, ..assessment }
     }
 }
 

@@ -131,6 +131,11 @@ impl Report<'_> {
         self
     }
 
+    /// Whether the exit status is 0.
+    pub(crate) fn passes(&self) -> bool {
+        self.verdict.is_ok()
+    }
+
     /// The first problem or warning, if the command itself has found its result `OK`.
     fn objection(&self) -> Option<&Note> {
         if !self.verdict.is_plain_ok() {

@@ -28,8 +28,13 @@ pub(crate) struct Problems {
 }
 
 impl Problems {
-    /// `plan` is the plan that leads to the mapping, if there is one.
-    pub(super) fn new(subject: Snapshot<'_>, rules: Rules, plan: Option<&Plan>) -> Self {
+    /// `plan` is the plan that leads to the mapping, if there is one. `new_cap` says what has tightened a cap.
+    pub(super) fn new(
+        subject: Snapshot<'_>,
+        rules: Rules,
+        plan: Option<&Plan>,
+        new_cap: Option<&str>,
+    ) -> Self {
         let state = subject.check;
         let stopped = stopped_phrases(state);
         let has_quorum = stopped.is_empty();
@@ -38,7 +43,7 @@ impl Problems {
             stopped.into_iter().chain(reduced.phrases()).map(mapping_note).collect();
 
         let mut invalid: Vec<_> =
-            invalid_phrases(state, rules).into_iter().map(mapping_note).collect();
+            invalid_phrases(state, rules, new_cap).into_iter().map(mapping_note).collect();
         // A mapping with breaches has at least one problem, even if no phrase above covers them.
         if running.is_empty() && invalid.is_empty() && state.breaches() > 0 {
             invalid.push(mapping_note(other_breaches_phrase(state)));
@@ -111,12 +116,12 @@ impl Problems {
     }
 
     /// A note for each problem. The `causes` come before the problems of the mapping, and the first
-    /// of all these gets the hints.
-    pub(super) fn into_notes(self, causes: Vec<Note>, hints: Vec<Hint>) -> Vec<Note> {
+    /// of all these gets the hints. A short report has the `best` of them.
+    pub(super) fn into_notes(self, causes: Vec<Note>, hints: Vec<Hint>, best: usize) -> Vec<Note> {
         let mut notes = self.groups().concat();
         if let Some(first) = notes.iter().position(|note| note.about == About::Other(MAPPING)) {
             notes.splice(first..first, causes);
-            notes[first] = notes[first].clone().hints(hints).with_best_hints(1);
+            notes[first] = notes[first].clone().hints(hints).with_best_hints(best);
         }
         notes.into_iter().map(Note::problem).collect()
     }
@@ -155,7 +160,7 @@ fn other_breaches_phrase(state: &CheckReport) -> String {
 }
 
 /// The problems of bases that have enough replicas.
-fn invalid_phrases(state: &CheckReport, rules: Rules) -> Vec<String> {
+fn invalid_phrases(state: &CheckReport, rules: Rules, new_cap: Option<&str>) -> Vec<String> {
     let lost = plural(rules.get_degradation(), rules.get_level());
     let kinds = [
         (BreachKind::Excess, "too many replicas".to_owned()),
@@ -167,8 +172,15 @@ fn invalid_phrases(state: &CheckReport, rules: Rules) -> Vec<String> {
     let mut phrases = Vec::new();
     for (kind, flaw) in kinds {
         let bases = state.count(kind);
-        if bases > 0 {
-            phrases.push(format!("{} {flaw}", bases_have(bases)));
+        if bases == 0 {
+            continue;
+        }
+        let phrase = format!("{} {flaw}", bases_have(bases));
+        match new_cap {
+            Some(cause) if kind == BreachKind::Crowded => {
+                phrases.insert(0, format!("{cause}: {phrase}"))
+            }
+            _ => phrases.push(phrase),
         }
     }
 

@@ -37,8 +37,6 @@ pub(crate) struct Note {
 pub(crate) enum Role {
     /// Among the findings, and in the first line if it speaks against an `OK`.
     Finding,
-    /// Only among the findings: it is about a later step, and not about the question.
-    FollowUp,
     /// In the summary, with its subject as the title.
     Fact,
 }

@@ -13,7 +13,7 @@ use crate::args::Cluster;
 use crate::args::{
     ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
-use crate::cluster::warnings::location_warnings;
+use crate::cluster::warnings::{location_notes, location_warnings};
 use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
@@ -91,9 +91,10 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
     played.add_room(before, end);
 
-    let slips = Drawback::of_locations(scenario.topology(), &[]);
+    let slips = Drawback::of_locations(scenario.topology(), Some(scenario.mapping()), &[]);
     let added = rules.planned(scenario.topology(), &added)?;
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
+    warnings.extend(location_notes(&slips, scenario.topology()));
     // The rules can name services that join in a round.
     let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
     warnings.extend(rules.obsolete_note(naming));

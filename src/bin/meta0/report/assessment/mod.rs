@@ -8,11 +8,12 @@ use std::num::NonZeroU16;
 
 use meta0::parts::Naming;
 use meta0::reports::{Spread, UsableSpace};
-use meta0::review::{Concern, Drawback, Relevance, Review};
+use meta0::review::{Advice, Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
+use crate::cluster::warnings::location_notes;
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
@@ -57,6 +58,9 @@ pub(crate) struct Assessment<'a> {
     /// The notes about proxies that fail, and about a run that is under way or was interrupted.
     pub(crate) proxies: Vec<Note>,
     pub(crate) run: Option<Note>,
+
+    /// Whether warnings have only the hints that lead to a plan which passes `--strict`.
+    pub(crate) is_strict: bool,
 }
 
 impl<'a> Assessment<'a> {
@@ -83,6 +87,7 @@ impl<'a> Assessment<'a> {
             down_meta0: &[],
             proxies: Vec::new(),
             run: None,
+            is_strict: false,
         }
     }
 
@@ -201,12 +206,13 @@ impl<'a> Assessment<'a> {
         for drawback in &self.review.drawbacks {
             match drawback.concern {
                 // These are the hints of the first problem, or among the mistakes of the input.
-                Concern::Unfinished | Concern::Location => {}
+                Concern::Unfinished | Concern::NewDomain | Concern::Location => {}
                 Concern::Limit | Concern::Hold => problems.push(self.note_for(drawback).problem()),
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),
             }
         }
+        notes.extend(location_notes(&self.review.drawbacks, self.checks().topology));
         problems.extend(self.problem_notes());
         warnings.sort_by_key(|warning| warning.relevance);
         notes.sort_by_key(|note| note.relevance);
@@ -251,9 +257,18 @@ impl<'a> Assessment<'a> {
     }
 
     fn note_for(&self, drawback: &Drawback) -> Note {
-        let Self { review, rule_args, .. } = *self;
+        let note = self.hinted_note(drawback);
+        let is_dead_end = self.is_strict && drawback.is_warning && note.hints.is_empty();
+        note.hints(is_dead_end.then_some("no option ends this warning"))
+    }
 
-        let note = drawback_note(drawback, review.advice_against(drawback), &self.wording());
+    fn hinted_note(&self, drawback: &Drawback) -> Note {
+        let Self { review, rule_args, .. } = *self;
+        let helps = |advice: &&Advice| {
+            !self.is_strict || !drawback.is_warning || review.is_nearer_to_approval(advice)
+        };
+        let note =
+            drawback_note(drawback, review.advice_against(drawback).filter(helps), &self.wording());
         match drawback.concern {
             Concern::Hold => match stored_hold_hint(drawback, review, rule_args) {
                 Some(hint) => plain_note(drawback).hint(hint),
@@ -262,7 +277,8 @@ impl<'a> Assessment<'a> {
             Concern::Lock => note.hints(lock_hints(drawback, review, rule_args)),
             Concern::Room => {
                 let choices = review.advice.iter().filter(|advice| advice.concern == Concern::Room);
-                plain_note(drawback).hints(choices.map(|advice| self.wording().hint(advice)))
+                plain_note(drawback)
+                    .hints(choices.filter(helps).map(|advice| self.wording().hint(advice)))
             }
             // The note about a run names the command that finishes it.
             Concern::Running => self.run.clone().map_or(note, Note::warning),
@@ -312,14 +328,21 @@ impl<'a> Assessment<'a> {
     pub(crate) fn problems(&self) -> Problems {
         let meta0_notes = [stale_meta0_note(self.stale_meta0), down_meta0_note(self.down_meta0)];
         let meta0_notes = meta0_notes.into_iter().flatten().collect();
-        Problems::new(self.subject, self.rules(), self.plan())
+        let new_cap = self.review.find(Concern::NewDomain).map(Drawback::fact);
+        Problems::new(self.subject, self.rules(), self.plan(), new_cap)
             .with_namespace(self.proxies.clone(), meta0_notes)
     }
 
     /// The problems, with the hints for the mapping below the first one that is about it.
     fn problem_notes(&self) -> Vec<Note> {
         let causes = self.outage().map(|outage| outage.notes()).unwrap_or_default();
-        self.problems().into_notes(causes, self.repair_hints())
+        let mut hints = self.repair_hints();
+        // To fill a new domain, or to wait until it is ready: these are equal choices.
+        let drain = advice_against(self.review, Concern::NewDomain);
+        if let Some(drain) = drain {
+            hints.insert(hints.len().min(1), self.wording().hint(drain));
+        }
+        self.problems().into_notes(causes, hints, 1 + usize::from(drain.is_some()))
     }
 
     /// The services that are down or missing from the list. Only `check` names them: the other

@@ -26,7 +26,7 @@ use crate::report::{
     ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
     Worst, outlive_hint, survived_losses,
 };
-use crate::text::note::{Hint, Note, Role};
+use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{agree, first_names, fitting, if_any, plural};
 
@@ -239,7 +239,7 @@ impl LoseArgs {
                     .because(refusal.to_string());
                 let shown = if do_all_work { 2 } else { 1 };
                 let note = note.hints(hints).with_best_hints(shown).problem();
-                report.notes.push(Note { role: Role::FollowUp, ..note });
+                report.notes.push(note);
                 let json = Json { loss: Some(loss), ..Json::default() };
                 report.publish(&json, self.report.format, &self.page)
             }

@@ -10,7 +10,7 @@ use crate::report::{
     Assessment, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Snapshot, Tables, Verdict,
     survived_losses,
 };
-use crate::text::note::{About, KEEP_OPTIONS, Note, Role, Severity};
+use crate::text::note::{About, KEEP_OPTIONS, Note, Severity};
 use crate::text::words::repeated_option;
 
 impl LoseArgs {
@@ -71,8 +71,7 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     let mut repair_report = repair.report(all);
     let mut command = Some(command);
     for note in repair_report.notes {
-        let mut note =
-            Note { text: format!("with the repair, {}", note.text), role: Role::FollowUp, ..note };
+        let mut note = Note { text: format!("with the repair, {}", note.text), ..note };
         let is_serious = note.severity != Severity::Note;
         if let Some(command) = command.take_if(|_| is_serious) {
             note.hints.insert(0, command.into());
