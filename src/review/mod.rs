@@ -169,7 +169,7 @@ impl Review {
     /// hold or a put lock, even an empty plan does.
     ///
     /// If an [objection](Self::objection) blocks a rebalance while replicas are down, the step is the
-    /// [repair](Self::repair). So apply this plan to get the next mapping, and don't take [`Review::after`].
+    /// [repair](Self::repair). It also is if the repair replaces more of them. So apply the step to get the next mapping, and don't take [`Review::after`].
     ///
     /// # Errors
     ///
@@ -191,7 +191,10 @@ impl Review {
     /// ```
     pub fn next_step(&self) -> Result<&Plan, Objection> {
         match self.objection() {
-            None => Ok(&self.plan),
+            None => {
+                let fuller = self.repair().filter(|repair| repair.replaces_more);
+                Ok(fuller.map_or(&self.plan, |repair| &repair.plan))
+            }
             Some(objection) => self.repair().map(|repair| &repair.plan).ok_or(objection),
         }
     }

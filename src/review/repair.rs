@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::case::Case;
 use super::{Concern, Review, Wish};
 use crate::check::ServiceLoad;
-use crate::cluster::{Base, Domain, Level, Service};
+use crate::cluster::{Base, Domain, Level};
 use crate::plan::Plan;
 
 /// What a controller does while a rebalance is blocked and replicas are down.
@@ -20,6 +20,9 @@ pub struct Repair {
     pub services: Vec<String>,
     /// Their decommission, within the limits on moves.
     pub plan: Plan,
+    /// Whether the rebalance leaves more replicas down. Its caps hold for all bases together, so put locks
+    /// can leave one base without room.
+    pub(super) replaces_more: bool,
 }
 
 impl Review {
@@ -44,12 +47,19 @@ impl Review {
 impl Case<'_> {
     /// Whether a plan for this wish only takes replicas from services that are down, as after a dead host.
     pub(super) fn only_repairs(&self, plan: &Plan) -> bool {
-        let is_down =
-            |name| self.topology.find(name).is_none_or(|at| !self.topology.at(at).is_up());
         self.wish.moves_nothing_else()
             && !plan.is_empty()
-            && plan.changes().all(|change| change.from.is_some_and(is_down))
+            && plan.changes().all(|change| change.from.is_some_and(|name| self.is_down(name)))
             && !self.has_outage()
+    }
+
+    fn is_down(&self, name: &str) -> bool {
+        self.topology.find(name).is_none_or(|at| !self.topology.at(at).is_up())
+    }
+
+    /// The number of replicas that a plan takes from services that are down.
+    fn count_replaced(&self, plan: &Plan) -> usize {
+        plan.changes().filter(|change| change.from.is_some_and(|name| self.is_down(name))).count()
     }
 
     /// Whether a rack or site is down that has replicas on several hosts. Its power or its network is
@@ -104,7 +114,8 @@ impl Case<'_> {
             case.wish = case.wish.bases(bases);
             plan = case.settle().ok().filter(Review::is_repair)?.plan;
         }
-        Some(Repair { services: self.whole_domains(&lost), plan })
+        let replaces_more = self.count_replaced(&plan) > self.count_replaced(&blocked.plan);
+        Some(Repair { services: self.whole_domains(&lost), plan, replaces_more })
     }
 
     /// The bases of a repair that the limits on moves allow, those with the fewest replicas up first. `None`
@@ -114,12 +125,9 @@ impl Case<'_> {
         for change in repair.changes() {
             *moves.entry(change.base).or_default() += usize::from(change.to.is_some());
         }
-        let is_up = |name| {
-            self.topology.find(name).map(|at| self.topology.at(at)).is_some_and(Service::is_up)
-        };
         let mut bases: Vec<_> = moves.keys().copied().collect();
         bases.sort_by_cached_key(|&base| {
-            self.mapping.services_of(base).filter(|&name| is_up(name)).count()
+            self.mapping.services_of(base).filter(|name| !self.is_down(name)).count()
         });
 
         let per_base = self.options.max_moves_per_base.unwrap_or(usize::MAX);

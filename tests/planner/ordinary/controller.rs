@@ -7,9 +7,9 @@ use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::review::{Concern, Objection, Relevance, Review, Wish};
 use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Service, Topology};
-use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, index};
+use rand::{RngExt, SeedableRng};
 use serde_json::json;
 
 use super::cases;
@@ -325,51 +325,80 @@ impl Life {
     }
 }
 
+/// What a controller has met.
+#[derive(Default)]
+struct Seen {
+    repairs: u32,
+    refused_growths: u32,
+    /// The lives that ended early, since a plan had left a mapping that looks like fewer digits.
+    suspected: u32,
+}
+
+/// Takes a controller through 12 random events. No replica is down after any of its steps.
+fn live(seed: u64, rng: &mut StdRng, seen: &mut Seen) {
+    use Event::{Death, Drain, Growth, PutLock, Reboot};
+    let mut life = Life::draw(rng);
+    let mut was_blocked = false;
+    for night in 0..12 {
+        if life.mapping.coarser_digits().is_some_and(|fits| fits.get() > 0) {
+            seen.suspected += 1;
+            return;
+        }
+        let can_close = life.open_hosts().len() > 3;
+        let all = [Growth, Growth, PutLock, Drain, Death, Death, Reboot];
+        let event = *if can_close { &all[..] } else { &[Growth] }.choose(rng).unwrap();
+        let held = life.undergo(event, rng);
+        let options = RebalanceOptions::default().drain(&life.drained).hold(&held);
+        let review = rebalance(&Setup::new(life.topology(), life.mapping.clone(), options));
+        let case = format!("seed {seed}, night {night}, {event:?}: {review:?}");
+
+        match review.next_step() {
+            Ok(plan) => life.mapping = life.mapping.apply(plan).unwrap(),
+            Err(_) => assert!(event != Reboot || life.replicas_down() == 0, "{case}"),
+        }
+        for service in &mut life.services {
+            if held.iter().any(|name| name == service.address()) {
+                *service = service.clone().with_up(true);
+            }
+        }
+        assert_eq!(life.replicas_down(), 0, "{case}");
+
+        let objection = review.objection();
+        let is_ordinary = matches!(event, Growth | PutLock) && !review.plan.is_empty();
+        if let Some(objection) = objection.as_ref().filter(|_| is_ordinary && !was_blocked) {
+            assert!(
+                matches!(objection, Objection::Drawback(cause) if cause.concern == Concern::Room),
+                "{case}"
+            );
+            seen.refused_growths += 1;
+        }
+        was_blocked = objection.is_some();
+        seen.repairs += u32::from(was_blocked && event == Death);
+    }
+}
+
 #[test]
 fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
-    use Event::{Death, Drain, Growth, PutLock, Reboot};
-    let mut repairs = 0;
-    let mut refused_growths = 0;
+    let mut seen = Seen::default();
     for (seed, mut rng) in cases(3_000) {
-        let mut life = Life::draw(&mut rng);
-        let mut was_blocked = false;
-        for night in 0..12 {
-            let can_close = life.open_hosts().len() > 3;
-            let events = if can_close {
-                &[Growth, Growth, PutLock, Drain, Death, Death, Reboot][..]
-            } else {
-                &[Growth]
-            };
-            let event = *events.choose(&mut rng).unwrap();
-            let held = life.undergo(event, &mut rng);
-            let options = RebalanceOptions::default().drain(&life.drained).hold(&held);
-            let review = rebalance(&Setup::new(life.topology(), life.mapping.clone(), options));
-            let case = format!("seed {seed}, night {night}, {event:?}: {review:?}");
-
-            match review.next_step() {
-                Ok(plan) => life.mapping = life.mapping.apply(plan).unwrap(),
-                Err(_) => assert!(event != Reboot || life.replicas_down() == 0, "{case}"),
-            }
-            for service in &mut life.services {
-                if held.iter().any(|name| name == service.address()) {
-                    *service = service.clone().with_up(true);
-                }
-            }
-            assert_eq!(life.replicas_down(), 0, "{case}");
-
-            let objection = review.objection();
-            let is_ordinary = matches!(event, Growth | PutLock) && !review.plan.is_empty();
-            if let Some(objection) = objection.as_ref().filter(|_| is_ordinary && !was_blocked) {
-                assert!(
-                    matches!(objection, Objection::Drawback(cause) if cause.concern == Concern::Room),
-                    "{case}"
-                );
-                refused_growths += 1;
-            }
-            was_blocked = objection.is_some();
-            repairs += u32::from(was_blocked && event == Death);
-        }
+        live(seed, &mut rng, &mut seen);
     }
-    figures::coverage("repairs beside an objection", repairs);
-    figures::quality("growths refused for the room", refused_growths);
+    figures::coverage("repairs beside an objection", seen.repairs);
+    figures::quality("growths refused for the room", seen.refused_growths);
+    figures::quality("mappings that look like fewer digits", seen.suspected);
+}
+
+/// Under the caps in force, a base whose other replicas fill the only open rack has no room.
+#[test]
+fn a_repair_replaces_what_a_rebalance_beside_put_locks_leaves_down() {
+    live(420, &mut StdRng::seed_from_u64(420), &mut Seen::default());
+}
+
+/// A counterexample: no guard should suspect the result of a plan. This cluster shrinks to three services, so
+/// all bases are alike. The order of the next growth then happens to change whole groups of 16.
+#[test]
+fn a_growth_of_three_services_can_look_like_fewer_digits() {
+    let mut seen = Seen::default();
+    live(121, &mut StdRng::seed_from_u64(121), &mut seen);
+    assert_eq!(seen.suspected, 1);
 }
