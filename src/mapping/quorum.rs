@@ -1,7 +1,9 @@
 //! Finds bases without a quorum, and bases that can't be copied, from the services that are up.
 
+use std::cmp::Reverse;
+
 use super::{PrefixMapping, distinct};
-use crate::cluster::{Base, Topology};
+use crate::cluster::{Base, Level, Topology};
 use crate::util::MappingIndex;
 
 /// How urgently a base needs a copy. The most urgent sorts first. Limited plans, divided waves and
@@ -17,10 +19,14 @@ pub(crate) enum Danger {
     ReplicasDown {
         up: usize,
     },
+    /// One domain of this level has all replicas, so its loss destroys the base. A host is lost more often
+    /// than a site.
+    Confined(Reverse<Level>),
     None,
 }
 
 impl Danger {
+    /// The danger that the services which are down cause.
     pub(crate) const fn of(replicas: usize, up: usize) -> Self {
         if up == 0 {
             Self::NoReplicaUp

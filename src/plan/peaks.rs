@@ -21,7 +21,7 @@ impl Plan {
             names.clone().map(|name| before.get(name).copied().unwrap_or(0)).collect();
         let mut peaks = vec![0; loads.len()];
 
-        let urgencies = self.urgencies(&self.changes, mapping, topology);
+        let urgencies = self.urgencies_of_outage(&self.changes, mapping, topology);
         for wave in 0..self.ends.len() {
             let range = self.wave_range(wave);
             for index in most_urgent_first(&urgencies[range.clone()]) {

@@ -1,11 +1,12 @@
-//! How urgent each change of a plan is, from the replicas that its base has up at that moment.
+//! How urgent each change of a plan is, from the replicas that its base has at that moment.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::Plan;
-use crate::cluster::Topology;
+use crate::cluster::{Level, Topology};
 use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum, distinct};
-use crate::util::{MappingIndex, PlanIndex};
+use crate::util::{MappingIndex, Place, PlanIndex};
 
 /// The most urgent sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,12 +20,51 @@ pub(super) struct Urgency {
 impl Urgency {
     /// That of a change whose base is in no danger.
     pub(super) const NONE: Self = Self { follows_first_copies: true, danger: Danger::None };
+
+    /// What the changes of one of the urgent waves have in common. A run orders replicas that are down by
+    /// itself, but may know no locations.
+    pub(super) fn stage(self) -> Danger {
+        self.danger.max(Danger::ReplicasDown { up: usize::MAX })
+    }
 }
 
 impl Plan {
     /// The urgency of each change, or that of a later change of its base if it is more urgent. The
     /// changes of a base must be in their order.
     pub(super) fn urgencies(
+        &self,
+        changes: &[RawChange<PlanIndex>],
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Vec<Urgency> {
+        let mut urgencies = self.urgencies_of_outage(changes, mapping, topology);
+        let mapping = mapping.renamed(&self.aliases);
+        if mapping.digits() != self.digits {
+            return urgencies;
+        }
+        let (old, new) = (topology.locate(mapping.boxed_names()), topology.locate(&self.names));
+        let places = |row: &[MappingIndex]| -> Option<(Place, Level)> {
+            let level = topology.common_level(row.iter().map(|name| old[name.index()]))?;
+            Some((old[row[0].index()], level))
+        };
+        let mut confined: Vec<_> = mapping.rows().map(places).collect();
+
+        for (change, urgency) in changes.iter().zip(&mut urgencies) {
+            let state = &mut confined[usize::from(change.base)];
+            let (Some((place, level)), Some(&to)) = (*state, new.get(change.to.index())) else {
+                continue;
+            };
+            let wider = topology.common_level([place, to].into_iter());
+            if wider < Some(level) {
+                urgency.danger = urgency.danger.min(Danger::Confined(Reverse(level)));
+                *state = wider.map(|level| (place, level));
+            }
+        }
+        with_later_ones(urgencies, changes, confined.len())
+    }
+
+    /// The same, if only services that are down count.
+    pub(super) fn urgencies_of_outage(
         &self,
         changes: &[RawChange<PlanIndex>],
         mapping: &PrefixMapping,
@@ -66,14 +106,23 @@ impl Plan {
                 .saturating_sub((is_old_up == Some(true)).into());
         }
 
-        let mut worst_later = vec![Urgency::NONE; counts.len()];
-        for (change, urgency) in changes.iter().zip(&mut urgencies).rev() {
-            let worst = &mut worst_later[usize::from(change.base)];
-            *worst = (*worst).min(*urgency);
-            *urgency = *worst;
-        }
-        urgencies
+        with_later_ones(urgencies, changes, counts.len())
     }
+}
+
+/// Makes each change as urgent as the later ones of its base, which have to wait for it.
+fn with_later_ones(
+    mut urgencies: Vec<Urgency>,
+    changes: &[RawChange<PlanIndex>],
+    bases: usize,
+) -> Vec<Urgency> {
+    let mut worst_later = vec![Urgency::NONE; bases];
+    for (change, urgency) in changes.iter().zip(&mut urgencies).rev() {
+        let worst = &mut worst_later[usize::from(change.base)];
+        *worst = (*worst).min(*urgency);
+        *urgency = *worst;
+    }
+    urgencies
 }
 
 /// The index of each base that names a service twice, with this service.

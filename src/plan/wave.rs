@@ -141,7 +141,7 @@ impl Plan {
     /// - If the service that loses a replica is down, a peer sends the copy, from
     ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
     ///   So the repair of a dead service can take far fewer waves.
-    /// - The changes that replace a service that is down or unknown are placed first, in the order of
+    /// - The changes of bases in danger are placed first, in the order of
     ///   [`Plan::max_per_wave`]. So they get the first waves with room. Other changes share these waves.
     ///
     /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
@@ -205,7 +205,8 @@ impl Plan {
     /// Returns the same changes in waves of at most `most` changes each. `0` counts as 1.
     ///
     /// The changes that replace a service that is down or unknown get the first waves: those of bases
-    /// without a quorum, and then of those with the fewest replicas up.
+    /// without a quorum, and then of those with the fewest replicas up. Those come next that give a base
+    /// a second host, then rack, then site.
     ///
     /// Limits per service still hold. Set them first, since [`Plan::max_per_live_service`] makes all
     /// waves again. `mapping` is the one that the plan is for. Takes a sort of the changes.
@@ -214,7 +215,7 @@ impl Plan {
             return self;
         }
         let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
-        self.in_order(&order, order.len()).divided(most).with_sorted_waves()
+        self.in_order(&order, |_| ()).divided(most).with_sorted_waves()
     }
 
     /// Divides each wave into parts of at most `most` changes.
@@ -232,28 +233,39 @@ impl Plan {
         self
     }
 
-    /// Gives the urgent changes waves of their own, if one of them would wait for another change.
-    pub(crate) fn with_urgent_waves(self, mapping: &PrefixMapping, topology: &Topology) -> Self {
-        if self.ends.len() < 2 {
+    /// Gives the urgent changes waves of their own, if one of them would wait for a less urgent one. With
+    /// `has_confined`, those are urgent too that take a base out of its only domain.
+    pub(crate) fn with_urgent_waves(
+        self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        has_confined: bool,
+    ) -> Self {
+        let urgencies = if has_confined {
+            self.urgencies(&self.changes, mapping, topology)
+        } else if let Some(last) = self.last_late_repair(topology) {
+            let urgencies = self.urgencies_of_outage(&self.changes, mapping, topology);
+            if !urgencies[..self.end_of(self.wave_of(last))].contains(&Urgency::NONE) {
+                return self;
+            }
+            urgencies
+        } else {
             return self;
-        }
+        };
+        let stage = |index: usize| urgencies[index].stage();
+        let mut order: Vec<_> = (0..urgencies.len()).collect();
+        order.sort_by_key(|&index| stage(index));
+        self.in_order(&order, stage)
+    }
+
+    /// The index of the last change that replaces a service that is down, unless it is in the first wave.
+    fn last_late_repair(&self, topology: &Topology) -> Option<usize> {
+        let start = self.end_of(1);
         let is_up = topology.are_up(&topology.locate(&self.names));
         let replaces_down = |change: &RawChange<PlanIndex>| {
             change.to.is_some() && is_up.get(change.from.index()) == Some(&false)
         };
-        let Some(last) = self.changes[self.ends[0]..].iter().rposition(replaces_down) else {
-            return self;
-        };
-
-        let urgencies = self.urgencies(&self.changes, mapping, topology);
-        let earlier = self.end_of(self.wave_of(self.ends[0] + last));
-        if !urgencies[..earlier].contains(&Urgency::NONE) {
-            return self;
-        }
-        let (urgent, others): (Vec<_>, Vec<_>) =
-            (0..urgencies.len()).partition(|&index| urgencies[index] != Urgency::NONE);
-        let border = urgent.len();
-        self.in_order(&[urgent, others].concat(), border)
+        Some(start + self.changes[start..].iter().rposition(replaces_down)?)
     }
 
     /// The wave of the change with this index.
@@ -262,13 +274,12 @@ impl Plan {
     }
 
     /// Reorders the changes. Each new wave is a part of an old one, so it keeps the limits per
-    /// service. A wave also ends after the first `border` changes.
-    fn in_order(mut self, order: &[usize], border: usize) -> Self {
-        let is_same_wave = |&a: &usize, &b: &usize| self.wave_of(a) == self.wave_of(b);
-        let (first, rest) = order.split_at(border);
+    /// service. Its changes are all of one `stage`.
+    fn in_order<S: Eq>(mut self, order: &[usize], stage: impl Fn(usize) -> S) -> Self {
+        let part_of = |index: usize| (stage(index), self.wave_of(index));
         let mut end = 0;
         let mut ends = Vec::new();
-        for part in first.chunk_by(is_same_wave).chain(rest.chunk_by(is_same_wave)) {
+        for part in order.chunk_by(|&a, &b| part_of(a) == part_of(b)) {
             end += part.len();
             ends.push(end);
         }

@@ -226,11 +226,26 @@ impl<'a> Task<'a> {
     pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
         let settings = Settings::of(&self.topology, self.rules, &self.shares);
+        let has_confined =
+            changes.iter().any(|change| self.confinement(change.base.into()).is_some());
         let plan = self.plan_from(origin, changes, proof).with_settings(settings);
-        if self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
+        if !has_confined && self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
             return plan;
         }
-        plan.with_urgent_waves(&self.mapping, &self.topology)
+        plan.with_urgent_waves(&self.mapping, &self.topology, has_confined)
+    }
+
+    /// The finest level at which one domain has all replicas of a base, if the caps demand a second one.
+    #[inline]
+    pub(crate) fn confinement(&self, base: usize) -> Option<Level> {
+        let places = || self.ids_of(base).map(|id| self.ids.place(id));
+        let first = places().next()?;
+        let mut domains = self.caps.tiers.iter().rev().filter_map(|tier| tier.around(first));
+        let widest = domains.find(|domain| domain.cap < self.replicas)?;
+        if !places().all(|place| widest.has(place)) {
+            return None;
+        }
+        self.topology.common_level(places())
     }
 
     /// Like `plan`, for any origin.

@@ -3,6 +3,9 @@
 //! An invalid base needs a fixed number of moves, whatever other bases do: the number of replicas
 //! that it lacks beside the own ones that the rules let it keep.
 
+use std::cmp::Reverse;
+
+use crate::cluster::Level;
 use crate::mapping::{Danger, moves_to_quorum, replicas_to_replace};
 use crate::planner::flow::{Bases, Short, Solver};
 use crate::planner::task::Task;
@@ -28,6 +31,10 @@ pub(super) struct InvalidBase {
     pub(super) for_quorum: Option<u16>,
     /// The number of moves that replace its replicas that are down. A repair makes these first.
     pub(super) down: u16,
+    /// The level at which one loss destroys it, if no replica is down and its repair ends this.
+    pub(super) confinement: Option<Level>,
+    /// The number of moves that take it out of that domain.
+    pub(super) for_second_domain: u16,
     /// The number of moves that its repair has made; `None` until that starts.
     pub(super) moves: Option<u16>,
 }
@@ -77,6 +84,10 @@ impl InvalidBase {
         let down = replicas_to_replace(replicas, up, held_down, task.replicas.into());
         let can_be_valid = bases.waivers.get(base).is_none()
             && (!is_any_fixed || can_be_valid_beside_fixed(task, bases, base, needed));
+        let can_leave =
+            for_quorum.is_none() && up > 0 && down == 0 && bases.waivers.get(base).is_none();
+        // A base that grows gets its new replicas together.
+        let grows = replicas < task.replicas.into();
         Self {
             base: narrow(base),
             needed,
@@ -85,6 +96,8 @@ impl InvalidBase {
             up: narrow(up),
             for_quorum: for_quorum.map(|moves| narrow(moves).min(needed)),
             down: narrow(down).min(needed),
+            confinement: if can_leave { task.confinement(base) } else { None },
+            for_second_domain: if grows { needed } else { needed.min(1) },
             moves: None,
         }
     }
@@ -116,6 +129,8 @@ impl InvalidBase {
             Danger::NoQuorum { up: (self.up + moves).into() }
         } else if moves < self.down {
             Danger::ReplicasDown { up: (self.up + moves).into() }
+        } else if let Some(level) = self.confinement.filter(|_| moves < self.for_second_domain) {
+            Danger::Confined(Reverse(level))
         } else {
             Danger::None
         }

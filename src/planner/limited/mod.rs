@@ -97,7 +97,8 @@ impl LoadBound {
     /// The undone repairs that are a reason to accept this bound. The other counts become 0.
     fn reasons(self, unrepaired: Unrepaired) -> Unrepaired {
         // For replicas that are down, the operator decides this: a decommission ignores the bounds.
-        let unrepaired = Unrepaired { endangered: Default::default(), ..unrepaired };
+        let (endangered, confined) = Default::default();
+        let unrepaired = Unrepaired { endangered, confined, ..unrepaired };
         if self == Self::AsComplete {
             return Unrepaired { moves: 0, ..unrepaired };
         }

@@ -8,9 +8,12 @@
 //! full, and the repairs that fill them are undone. After each batch, all loads are within their
 //! bounds.
 
+use std::collections::BTreeSet;
+
 use super::draft::{Draft, End, ExtraMoves, Repair, Snapshot, Target};
 use super::invalid::InvalidBase;
 use super::select::{Selection, select};
+use crate::cluster::Level;
 use crate::planner::flow::{Bases, CapKind};
 use crate::util::Place;
 
@@ -38,6 +41,8 @@ enum Aim {
     Quorum,
     /// Replace replicas that are down, in the bases with fewer than this many up.
     Up { replicas: u16 },
+    /// Give a second domain to the bases that have all replicas in one domain of this level.
+    SecondDomain(Level),
     /// Make bases valid.
     Validity,
     /// Repair the bases that stay invalid beside held services, as the complete plan does.
@@ -56,10 +61,15 @@ impl Aim {
 
     /// The first aims, in the order of [`Danger`](crate::mapping::Danger).
     fn against_danger(draft: &Draft<'_>) -> Vec<Self> {
-        let Some(fewest) = draft.endangered().map(|base| base.up).min() else { return Vec::new() };
-        let most = draft.endangered().map(|base| base.up + base.down).max().unwrap_or(0);
-        let mut aims = vec![Self::Quorum];
-        aims.extend((fewest..most).map(|up| Self::Up { replicas: up + 1 }));
+        let mut aims = Vec::new();
+        let short = draft.endangered().filter(|base| base.confinement.is_none());
+        if let Some(fewest) = short.clone().map(|base| base.up).min() {
+            let most = short.map(|base| base.up + base.down).max().unwrap_or(0);
+            aims.push(Self::Quorum);
+            aims.extend((fewest..most).map(|up| Self::Up { replicas: up + 1 }));
+        }
+        let levels: BTreeSet<_> = draft.endangered().filter_map(|base| base.confinement).collect();
+        aims.extend(levels.into_iter().rev().map(Self::SecondDomain));
         aims
     }
 
@@ -70,6 +80,9 @@ impl Aim {
             Self::Quorum => base.for_quorum,
             Self::Up { replicas } if base.up < replicas && replicas <= base.up + base.down => {
                 Some(if draft.replaces_together(base) { base.down } else { replicas - base.up })
+            }
+            Self::SecondDomain(level) if base.confinement == Some(level) => {
+                Some(base.for_second_domain)
             }
             Self::Validity if base.can_be_valid => Some(base.needed),
             Self::FewerBrokenRules if !base.can_be_valid => Some(base.needed),

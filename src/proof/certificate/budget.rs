@@ -81,7 +81,8 @@ pub struct Budget {
     pub to_mend: usize,
     /// A proven minimum of [`Budget::to_mend`], for all plans with as many moves that
     /// leave [`Budget::least_to_revive`] bases without a quorum. A plan can miss it because
-    /// it replaces the replicas that are [down](Budget::down) first.
+    /// it first replaces the replicas that are [down](Budget::down), and spreads the bases that one loss
+    /// would destroy.
     pub least_to_mend: usize,
     /// The number of misplaced replicas before the plan. These have to change their service before
     /// all loads are in their bands.
@@ -344,7 +345,7 @@ impl Budget {
             "no plan that replaces as many repairs more".to_owned()
         } else if self.to_mend > 0 {
             let bases = counted(self.to_mend_before - self.least_to_mend_as_safely, "base");
-            format!("other plans may repair {bases}, {caveat}")
+            format!("other plans may repair {bases}, {caveat} or leaving data at risk")
         } else {
             let replicas = counted(self.least_misplaced, "replica");
             format!("other plans may leave {replicas}, {caveat}")

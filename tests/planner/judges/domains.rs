@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::notation;
-use meta0::{Level, Rules, Service, Topology};
+use meta0::{Base, Level, PrefixMapping, Rules, Service, Topology};
 
 /// The service with this address or ID.
 pub(crate) fn find<'a>(topology: &'a Topology, name: &str) -> Option<&'a Service> {
@@ -130,4 +130,16 @@ fn the_smallest_cap_of_a_level_counts() {
 pub(crate) fn without_unready(topology: &Topology) -> Topology {
     let unready = topology.services().iter().filter(|service| !is_available(service));
     topology.drained_named(unready.map(Service::address)).unwrap()
+}
+
+/// Whether one domain of a level has all replicas of a base.
+pub(crate) fn is_confined(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    base: Base,
+    level: Level,
+) -> bool {
+    let services: Option<Vec<_>> =
+        mapping.services_of(base).map(|name| find(topology, name)).collect();
+    services.is_some_and(|services| group(&services, level).len() == 1)
 }

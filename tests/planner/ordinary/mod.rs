@@ -1,6 +1,7 @@
 //! The first things that a user tries, judged by what this user would notice.
 
 mod controller;
+mod danger;
 mod holds;
 mod loads;
 mod regular;

@@ -12,12 +12,14 @@ mod repairs;
 
 pub(super) use self::paths::{End, ExtraMoves, Target};
 
+use std::cmp::Reverse;
 use std::rc::Rc;
 
 use self::candidates::Candidates;
 use super::MoveLimits;
 use super::invalid::{InvalidBase, UP_RANKS};
 use super::loads::Loads;
+use crate::cluster::Level;
 use crate::mapping::Danger;
 use crate::planner::flow::{Bases, CapKind, Changed, Solver, Swap};
 use crate::planner::room::{Waiver, Waivers};
@@ -58,6 +60,8 @@ pub(super) struct Unrepaired {
     pub(super) without_quorum: usize,
     /// The number of other bases with replicas that are down, by their number of replicas up.
     pub(super) endangered: [usize; UP_RANKS],
+    /// The number of other bases that one loss destroys, by its level, the finest first.
+    pub(super) confined: [usize; Level::ALL.len()],
     /// The number of invalid bases that the complete plan makes valid.
     pub(super) invalid: usize,
     /// The number of bases that are not completely repaired.
@@ -141,6 +145,9 @@ impl<'a> Draft<'a> {
             match base.danger() {
                 Danger::NoQuorum { .. } => unrepaired.without_quorum += 1,
                 Danger::ReplicasDown { up } => unrepaired.endangered[up.min(UP_RANKS - 1)] += 1,
+                Danger::Confined(Reverse(level)) => {
+                    unrepaired.confined[Level::Volume as usize - level as usize] += 1;
+                }
                 Danger::NoReplicaUp | Danger::None => {}
             }
             if base.can_be_valid {
