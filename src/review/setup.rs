@@ -100,7 +100,7 @@ impl Setup {
             Ok(wish) => setup.with_case(wish, |case| {
                 let emptied = [case.wish.emptied(), &case.options.drain].concat();
                 let location_warnings =
-                    &Drawback::of_locations(&case.topology, Some(case.mapping), &emptied);
+                    &Drawback::of_locations_beside(case.mapping, &case.topology, &emptied);
                 Case { location_warnings, ..case.clone() }.review()
             }),
             Err(error) => Err(Refusal::new(error)),

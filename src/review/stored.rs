@@ -35,7 +35,7 @@ impl Plan {
             wish: Wish::check(),
             states_replicas: true,
             needs_unlocking: false,
-            location_warnings: &Drawback::of_locations(topology, Some(&mapping), &drained),
+            location_warnings: &Drawback::of_locations_beside(&mapping, topology, &drained),
         };
         let feasible = case.with_obstacles(self.clone(), Vec::new());
         let review = case.judge(feasible).ranked();

@@ -185,7 +185,7 @@ impl Scenario {
         }
         if !plans.is_empty() {
             // To drain a service that an earlier round has added is no slip.
-            drawbacks.extend(Drawback::of_locations(&next.topology, Some(&self.mapping), &[]));
+            drawbacks.extend(Drawback::of_locations_beside(&self.mapping, &next.topology, &[]));
         }
         drawbacks.sort_by_key(Drawback::rank);
 

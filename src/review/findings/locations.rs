@@ -21,7 +21,7 @@ const NAME_LENGTHS: RangeInclusive<usize> = 3..=255;
 impl Drawback {
     /// The [warnings about the locations](Concern::Location) of a cluster. `drained` has the exact
     /// names of the services to empty. A review has these warnings too, so this is for a question
-    /// that needs no review. A site that holds bases of the `mapping` gets only a note for its name.
+    /// that needs no review.
     ///
     /// # Examples
     ///
@@ -36,25 +36,51 @@ impl Drawback {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
-    pub fn of_locations(
+    pub fn of_locations(topology: &Topology, drained: &[String]) -> Vec<Self> {
+        slips(topology, drained, &|_| false)
+    }
+
+    /// The same beside a mapping. A site that holds bases gets only a note if its name looks misspelled.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// use meta0::review::Drawback;
+    /// use meta0::{BootstrapOptions, Digits, PrefixMapping, Service, Topology};
+    ///
+    /// let hosts = ["dc1.r.a.d", "dc1.r.b.d", "dc1.r.c.d", "dc1.r.d.d", "cd1.r.e.d"];
+    /// let cluster = Topology::new(hosts.map(|host| Service::new(host, host.parse().unwrap())))?;
+    /// assert!(Drawback::of_locations(&cluster, &[])[0].is_warning);
+    ///
+    /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &BootstrapOptions::default())?;
+    /// assert!(!Drawback::of_locations_beside(&mapping, &cluster, &[])[0].is_warning);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn of_locations_beside(
+        mapping: &PrefixMapping,
         topology: &Topology,
-        mapping: Option<&PrefixMapping>,
         drained: &[String],
     ) -> Vec<Self> {
-        let typed =
-            [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
-        let listed = [missing_level(topology), misspelled_site(topology, mapping)];
-        typed
-            .into_iter()
-            .flatten()
-            .chain(machines::slips(topology))
-            .chain(listed.into_iter().flatten())
-            .collect()
+        slips(topology, drained, &|name| mapping.managed_bases(name).next().is_some())
     }
 
     pub(super) fn of_slip(slip: Slip, text: String) -> Self {
         Self { slip: Some(slip), ..Self::warning(Concern::Location, text) }
     }
+}
+
+/// `has_bases` tells this for the address of a service.
+fn slips(
+    topology: &Topology,
+    drained: &[String],
+    has_bases: &dyn Fn(&str) -> bool,
+) -> Vec<Drawback> {
+    let typed =
+        [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
+    let listed = [missing_level(topology), misspelled_site(topology, has_bases)];
+    let typed = typed.into_iter().flatten();
+    typed.chain(machines::slips(topology)).chain(listed.into_iter().flatten()).collect()
 }
 
 /// Planned services whose locations lack a part. A short location lacks its first parts. People
@@ -165,7 +191,7 @@ fn missing_level(cluster: &Topology) -> Option<Drawback> {
 
 /// A site with one host, and almost the same name as a large site. This is only a guess, which nobody can
 /// confirm. So it stops no plan once a person has given bases to this site.
-fn misspelled_site(cluster: &Topology, mapping: Option<&PrefixMapping>) -> Option<Drawback> {
+fn misspelled_site(cluster: &Topology, has_bases: &dyn Fn(&str) -> bool) -> Option<Drawback> {
     let host_count = |site: &Domain| -> usize {
         let racks = &cluster.domains(Level::Rack)[cluster.parts(site)];
         racks.iter().map(|rack| cluster.parts(rack).len()).sum()
@@ -173,10 +199,7 @@ fn misspelled_site(cluster: &Topology, mapping: Option<&PrefixMapping>) -> Optio
     let sites = cluster.domains(Level::Site);
     let large_sites: Vec<_> = sites.iter().filter(|site| host_count(site) >= MANY_HOSTS).collect();
     let holds_bases = |site: &Domain| {
-        let mut services = cluster.members(site).iter().map(|&service| cluster.at(service));
-        mapping.is_some_and(|mapping| {
-            services.any(|service| mapping.managed_bases(service.address()).next().is_some())
-        })
+        cluster.members(site).iter().any(|&service| has_bases(cluster.at(service).address()))
     };
     let guesses = sites.iter().filter(|site| host_count(site) == 1).filter_map(|small| {
         let large = large_sites.iter().find(|large| is_misspelled(small.name(), large.name()))?;

@@ -110,8 +110,7 @@ fn the_end_of_a_location_is_found_in_any_alphabet() {
 fn racks_that_look_the_same_get_a_warning() {
     let are_alike = |racks: [&str; 2]| {
         let service = |rack| Service::new(rack, Location::new(["dc", rack, "h", "d"]).unwrap());
-        let warnings =
-            Drawback::of_locations(&Topology::new(racks.map(service)).unwrap(), None, &[]);
+        let warnings = Drawback::of_locations(&Topology::new(racks.map(service)).unwrap(), &[]);
         warnings.iter().any(|warning| warning.slip == Some(Slip::TwoSpellings(Level::Rack)))
     };
     for other in ["zü\u{A0}-10", "zü  -10", "zü\u{200B}-10", "zu\u{308}-10", "zü–10", "ZÜ-0010"]

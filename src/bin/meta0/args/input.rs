@@ -111,9 +111,9 @@ impl InputArgs {
     /// locations, the mistakes, the obsolete names of the rules file, and an unused
     /// `--location-from-address`.
     pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Result<Vec<Note>, Failure> {
-        let slips = Drawback::of_locations(
+        let slips = Drawback::of_locations_beside(
+            &setup.mapping,
             &cluster.topology,
-            Some(&setup.mapping),
             setup.options.get_drain(),
         );
         let mut warnings = cluster.location_warnings(&slips);

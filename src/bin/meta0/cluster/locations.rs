@@ -77,7 +77,7 @@ pub(crate) fn location_as_cause(cluster: &Topology, rules: Rules) -> Option<Hint
         }),
         _ => false,
     };
-    let warning = Drawback::of_locations(cluster, None, &[]).into_iter().find(is_cause)?;
+    let warning = Drawback::of_locations(cluster, &[]).into_iter().find(is_cause)?;
     Some(Hint::from(slip_remedy(&warning, cluster)).with_remark(warning.text))
 }
 
@@ -139,14 +139,14 @@ mod tests {
     }
 
     fn mistakes(cluster: &Topology) -> Vec<String> {
-        Drawback::of_locations(cluster, None, &[]).into_iter().map(|warning| warning.text).collect()
+        Drawback::of_locations(cluster, &[]).into_iter().map(|warning| warning.text).collect()
     }
 
     /// Asserts that one mistake is found, and which.
     #[track_caller]
     fn assert_found(services: &str, wanted: &str, remedy: &str) {
         let cluster = cluster(services);
-        let [found] = &Drawback::of_locations(&cluster, None, &[])[..] else {
+        let [found] = &Drawback::of_locations(&cluster, &[])[..] else {
             panic!("{:?}", mistakes(&cluster))
         };
         assert!(found.is_warning && found.text.starts_with(wanted), "{found}");

@@ -245,7 +245,7 @@ mod tests {
         let listed = Topology::new(listed.split_whitespace().map(service)).unwrap();
         let locations = Location::expand(pattern).unwrap();
         let cluster = listed.imagine(locations.clone()).unwrap();
-        let findings = Drawback::of_locations(&cluster, None, &[]);
+        let findings = Drawback::of_locations(&cluster, &[]);
         findings.iter().find(|finding| matches!(finding.slip, Some(Slip::LackingPart(_))))?;
         Completion::guess(&cluster, &locations[0]).complete(&cluster, pattern)
     }

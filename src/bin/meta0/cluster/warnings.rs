@@ -70,7 +70,7 @@ fn shortest<'a>(locations: impl IntoIterator<Item = &'a Location>) -> Option<&'a
 
 /// The warning about a planned location that lacks a part, as the hint of an error.
 pub(crate) fn short_location_as_cause(cluster: &Topology) -> Option<Hint> {
-    let warnings = Drawback::of_locations(cluster, None, &[]);
+    let warnings = Drawback::of_locations(cluster, &[]);
     let short = warnings.iter().find_map(|warning| match &warning.slip {
         Some(Slip::LackingPart(short)) => Some(short),
         _ => None,

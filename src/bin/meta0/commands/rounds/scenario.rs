@@ -91,7 +91,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
     played.add_room(before, end);
 
-    let slips = Drawback::of_locations(scenario.topology(), Some(scenario.mapping()), &[]);
+    let slips = Drawback::of_locations_beside(scenario.mapping(), scenario.topology(), &[]);
     let added = rules.planned(scenario.topology(), &added)?;
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     warnings.extend(location_notes(&slips, scenario.topology()));
