@@ -1,6 +1,6 @@
 //! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
-//! `tests/released/`, 0.8.0 the limited plan, 0.9.0 `held.json`, and 0.10.0 `capped.json` and the
-//! decommission. With the services and the mapping, the rules are also a dump.
+//! `tests/released/`, 0.8.0 the limited plan, 0.9.0 `held.json`, 0.10.0 `capped.json` and the
+//! decommission, and 0.12.0 `bare.json`. With the services and the mapping, the rules are also a dump.
 
 use std::fs;
 use std::path::Path;
@@ -74,6 +74,13 @@ fn a_decommission_without_domain_bands_is_still_proven() {
     let cluster = "--services racks.csv --mapping racks-mapping.json --format json";
     let report = json_of(&format!("plan verify decommission.json {cluster}"));
     assert_eq!([&report["moves"], &report["lower_bound"]], [8, 8]);
+}
+
+#[test]
+fn a_plan_with_bare_caps_is_still_proven() {
+    let cluster = "--services racks.csv --mapping racks-mapping.json --format json";
+    let report = json_of(&format!("plan verify bare.json {cluster}"));
+    assert_eq!([&report["moves"], &report["lower_bound"]], [9, 9]);
 }
 
 #[test]

@@ -57,7 +57,8 @@ fn follow(page: &str, folder: &Path) -> Vec<String> {
         for step in block.split("$ meta0 ").skip(1) {
             let (command, shown) = step.split_once('\n').unwrap();
             let words = shlex::split(command).unwrap();
-            let printed = answer(meta0("").args(words).current_dir(folder), 0);
+            let status = shown.starts_with("NOT OK").into();
+            let printed = answer(meta0("").args(words).current_dir(folder), status);
             let (start, later) = shown.split_once("…\n").unwrap_or((shown, ""));
             assert!(printed.starts_with(start) && printed.contains(later), "{command}:\n{printed}");
             commands.push(format!("meta0 {command}"));
