@@ -41,9 +41,9 @@ impl PrefixMapping {
         &self,
         topology: &Topology,
         options: &CheckOptions,
-        hold: &[String],
+        names: &[String],
     ) -> CheckReport {
-        let held = Held::new(self, topology, hold, &[]);
+        let held = Held::new(self, topology, names, &[]);
         self.check_beside(&held, held.rules_in_force(options.rules), options)
     }
 

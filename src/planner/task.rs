@@ -104,9 +104,9 @@ impl<'a> Task<'a> {
             named.held.add_services(topology.put_locked());
         }
         let goal = named.resolve(goal, &mapping, &topology);
-        let rules = goal.rules_in_force((&mapping, &places), &topology);
-        let goal = goal.stating(rules);
-        let shares = goal.shares(&mapping, &topology, rules, None);
+        let in_force = goal.rules_in_force((&mapping, &places), &topology);
+        let goal = goal.stating(in_force);
+        let shares = goal.shares(&mapping, &topology, in_force, None);
         let shares = shares.map_err(RebalanceError::Unsatisfiable)?;
 
         let digits = mapping.digits();
@@ -123,7 +123,7 @@ impl<'a> Task<'a> {
         let caps = caps_for(goal.rules());
         let spread_caps = caps_for(goal.rules().spread(true));
         let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
-        let bare = rules.bare().map(|bare| caps_for(bare.spread(false)));
+        let bare = in_force.bare().map(|bare| caps_for(bare.spread(false)));
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
@@ -131,7 +131,7 @@ impl<'a> Task<'a> {
             waiting: waiting_bases(&mapping, &ids, &roles, &caps),
             floors,
             goal,
-            rules,
+            rules: in_force,
             dead,
             missing,
             mapping,

@@ -247,7 +247,9 @@ impl Case<'_> {
             // A service can have the name of a domain, which is then ambiguous.
             let has_name = domain.name() != "-" && topology.find(domain.name()).is_none();
             if has_name && members.len() > 1 && members.iter().all(|member| left.contains(member)) {
-                members.iter().for_each(|member| _ = left.remove(member));
+                for member in members {
+                    left.remove(member);
+                }
                 short.push(domain.name().to_owned());
             }
         }

@@ -83,7 +83,7 @@ fn no_mapping_survives_more_losses_than_a_default_result() {
         if has_holds {
             instance.mapping = bootstrap(&instance.topology, digits, rules);
         }
-        let instance = if seed % 4 == 0 { instance.with_put_locked() } else { instance };
+        let instance = if seed.is_multiple_of(4) { instance.with_put_locked() } else { instance };
         let held = if seed % 4 == 1 { instance.some_services() } else { Vec::new() };
         let Instance { topology, mapping, .. } = &instance;
 

@@ -327,7 +327,7 @@ impl Life {
 
 /// What a controller has met.
 #[derive(Default)]
-struct Seen {
+struct Tally {
     repairs: u32,
     refused_growths: u32,
     /// The lives that ended early, since a plan had left a mapping that looks like fewer digits.
@@ -335,13 +335,13 @@ struct Seen {
 }
 
 /// Takes a controller through 12 random events. No replica is down after any of its steps.
-fn live(seed: u64, rng: &mut StdRng, seen: &mut Seen) {
+fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
     use Event::{Death, Drain, Growth, PutLock, Reboot};
     let mut life = Life::draw(rng);
     let mut was_blocked = false;
     for night in 0..12 {
         if life.mapping.coarser_digits().is_some_and(|fits| fits.get() > 0) {
-            seen.suspected += 1;
+            tally.suspected += 1;
             return;
         }
         let can_close = life.open_hosts().len() > 3;
@@ -370,35 +370,35 @@ fn live(seed: u64, rng: &mut StdRng, seen: &mut Seen) {
                 matches!(objection, Objection::Drawback(cause) if cause.concern == Concern::Room),
                 "{case}"
             );
-            seen.refused_growths += 1;
+            tally.refused_growths += 1;
         }
         was_blocked = objection.is_some();
-        seen.repairs += u32::from(was_blocked && event == Death);
+        tally.repairs += u32::from(was_blocked && event == Death);
     }
 }
 
 #[test]
 fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
-    let mut seen = Seen::default();
+    let mut tally = Tally::default();
     for (seed, mut rng) in cases(3_000) {
-        live(seed, &mut rng, &mut seen);
+        live(seed, &mut rng, &mut tally);
     }
-    figures::coverage("repairs beside an objection", seen.repairs);
-    figures::quality("growths refused for the room", seen.refused_growths);
-    figures::quality("mappings that look like fewer digits", seen.suspected);
+    figures::coverage("repairs beside an objection", tally.repairs);
+    figures::quality("growths refused for the room", tally.refused_growths);
+    figures::quality("mappings that look like fewer digits", tally.suspected);
 }
 
 /// Under the caps in force, a base whose other replicas fill the only open rack has no room.
 #[test]
 fn a_repair_replaces_what_a_rebalance_beside_put_locks_leaves_down() {
-    live(420, &mut StdRng::seed_from_u64(420), &mut Seen::default());
+    live(420, &mut StdRng::seed_from_u64(420), &mut Tally::default());
 }
 
 /// A counterexample: no guard should suspect the result of a plan. This cluster shrinks to three services, so
 /// all bases are alike. The order of the next growth then happens to change whole groups of 16.
 #[test]
 fn a_growth_of_three_services_can_look_like_fewer_digits() {
-    let mut seen = Seen::default();
-    live(121, &mut StdRng::seed_from_u64(121), &mut seen);
-    assert_eq!(seen.suspected, 1);
+    let mut tally = Tally::default();
+    live(121, &mut StdRng::seed_from_u64(121), &mut tally);
+    assert_eq!(tally.suspected, 1);
 }

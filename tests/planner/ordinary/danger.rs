@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
-use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Topology};
+use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Service, Topology};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -33,7 +33,7 @@ fn confined(mapping: &PrefixMapping, topology: &Topology) -> [usize; 3] {
 /// Neighbours in the list share their bases, as after OpenIO's bootstrap.
 fn sliced(topology: &Topology) -> PrefixMapping {
     let services = topology.services().iter().sorted_by_key(|service| service.location());
-    let names = services.map(|service| service.address()).collect_vec();
+    let names = services.map(Service::address).collect_vec();
     let row =
         |index: usize| (0..3).map(|replica| names[(index + replica) % names.len()]).collect_vec();
     let rows = digits(2).bases().map(|base| (base, row(base.index())));
@@ -48,7 +48,7 @@ fn poor(rng: &mut StdRng) -> (Cluster, PrefixMapping) {
     let mapping = if rng.random() {
         sliced(&topology)
     } else {
-        let names = topology.services().iter().map(|service| service.address()).collect_vec();
+        let names = topology.services().iter().map(Service::address).collect_vec();
         let rows =
             digits(2).bases().map(|base| (base, names.sample(rng, 3).copied().collect_vec()));
         PrefixMapping::from_rows(digits(2), rows).unwrap()

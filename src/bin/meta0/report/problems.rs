@@ -178,7 +178,7 @@ fn invalid_phrases(state: &CheckReport, rules: Rules, new_cap: Option<&str>) -> 
         let phrase = format!("{} {flaw}", bases_have(bases));
         match new_cap {
             Some(cause) if kind == BreachKind::Crowded => {
-                phrases.insert(0, format!("{cause}: {phrase}"))
+                phrases.insert(0, format!("{cause}: {phrase}"));
             }
             _ => phrases.push(phrase),
         }
