@@ -69,12 +69,13 @@ impl Task<'_> {
     pub(crate) fn rebalance(&self) -> Plan {
         let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
         let survey = self.survey();
+        let breaches = !survey.broken.is_empty();
         let solution = match MoveLimits::of(options, &survey) {
             None => self.solve(survey),
             Some(limits) => self.solve_within(survey, limits),
         };
         let proof = self.prove(&solution);
-        let plan = self.plan(solution.changes, Some(proof));
+        let plan = self.plan_beside(solution.changes, Some(proof), breaches);
 
         let Some(complete) = solution.complete else { return plan };
         match self.shortfall(&plan, &complete, options) {

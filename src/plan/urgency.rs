@@ -6,7 +6,10 @@ use std::collections::BTreeSet;
 use super::Plan;
 use crate::cluster::{Level, Topology};
 use crate::mapping::{Danger, PrefixMapping, RawChange, can_restore_quorum, distinct};
-use crate::util::{MappingIndex, Place, PlanIndex};
+use crate::util::{MappingIndex, PlanIndex};
+
+/// The distance between services in different sites.
+pub(super) const SPREAD: u8 = 4;
 
 /// The most urgent sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,12 +23,6 @@ pub(super) struct Urgency {
 impl Urgency {
     /// That of a change whose base is in no danger.
     pub(super) const NONE: Self = Self { follows_first_copies: true, danger: Danger::None };
-
-    /// What the changes of one of the urgent waves have in common. A run orders replicas that are down by
-    /// itself, but may know no locations.
-    pub(super) fn stage(self) -> Danger {
-        self.danger.max(Danger::ReplicasDown { up: usize::MAX })
-    }
 }
 
 impl Plan {
@@ -38,29 +35,56 @@ impl Plan {
         topology: &Topology,
     ) -> Vec<Urgency> {
         let mut urgencies = self.urgencies_of_outage(changes, mapping, topology);
-        let mapping = mapping.renamed(&self.aliases);
-        if mapping.digits() != self.digits {
-            return urgencies;
-        }
-        let (old, new) = (topology.locate(mapping.boxed_names()), topology.locate(&self.names));
-        let places = |row: &[MappingIndex]| -> Option<(Place, Level)> {
-            let level = topology.common_level(row.iter().map(|name| old[name.index()]))?;
-            Some((old[row[0].index()], level))
-        };
-        let mut confined: Vec<_> = mapping.rows().map(places).collect();
-
-        for (change, urgency) in changes.iter().zip(&mut urgencies) {
-            let state = &mut confined[usize::from(change.base)];
-            let (Some((place, level)), Some(&to)) = (*state, new.get(change.to.index())) else {
-                continue;
-            };
-            let wider = topology.common_level([place, to].into_iter());
-            if wider < Some(level) {
+        for (urgency, apart) in urgencies.iter_mut().zip(self.distances(changes, mapping, topology))
+        {
+            if let Some(&level) = Level::ALL.iter().rev().nth(apart.into()) {
                 urgency.danger = urgency.danger.min(Danger::Confined(Reverse(level)));
-                *state = wider.map(|level| (place, level));
             }
         }
-        with_later_ones(urgencies, changes, confined.len())
+        urgencies
+    }
+
+    /// For each change that spreads its base, or that such a change waits for: the distance between its
+    /// replicas until then, from 0 for one volume to 3 for one site. [`SPREAD`] for the others.
+    pub(super) fn distances(
+        &self,
+        changes: &[RawChange<PlanIndex>],
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Vec<u8> {
+        let mut distances = vec![SPREAD; changes.len()];
+        let mapping = mapping.renamed(&self.aliases);
+        if mapping.digits() != self.digits {
+            return distances;
+        }
+        // An unknown service is in a site of its own.
+        let by_place = topology.packed_domains();
+        let packed = |names| -> Vec<u64> {
+            let places = topology.locate(names).into_iter();
+            places.map(|place| by_place.get(place.index()).copied().unwrap_or(u64::MAX)).collect()
+        };
+        let (old, new) = (packed(mapping.boxed_names()), packed(&self.names));
+        let distance =
+            |differences: u64| SPREAD - (differences.leading_zeros() / u16::BITS).to_le_bytes()[0];
+
+        // For each base: the domains of one replica, and the bits in which the others differ.
+        let of_row = |row: &[MappingIndex]| match row.split_first() {
+            Some((first, others)) => {
+                let first = old[first.index()];
+                (first, others.iter().fold(0, |bits, name| bits | (first ^ old[name.index()])))
+            }
+            None => (0, u64::MAX),
+        };
+        let mut bases: Vec<_> = mapping.rows().map(of_row).collect();
+        for (change, apart) in changes.iter().zip(&mut distances) {
+            let (first, differences) = &mut bases[usize::from(change.base)];
+            let further = new.get(change.to.index()).map_or(0, |to| *first ^ to);
+            if further > *differences && distance(further) > distance(*differences) {
+                *apart = distance(*differences);
+                *differences = further;
+            }
+        }
+        with_later_ones(distances, SPREAD, changes, bases.len())
     }
 
     /// The same, if only services that are down count.
@@ -106,17 +130,18 @@ impl Plan {
                 .saturating_sub((is_old_up == Some(true)).into());
         }
 
-        with_later_ones(urgencies, changes, counts.len())
+        with_later_ones(urgencies, Urgency::NONE, changes, counts.len())
     }
 }
 
 /// Makes each change as urgent as the later ones of its base, which have to wait for it.
-fn with_later_ones(
-    mut urgencies: Vec<Urgency>,
+fn with_later_ones<U: Copy + Ord>(
+    mut urgencies: Vec<U>,
+    least: U,
     changes: &[RawChange<PlanIndex>],
     bases: usize,
-) -> Vec<Urgency> {
-    let mut worst_later = vec![Urgency::NONE; bases];
+) -> Vec<U> {
+    let mut worst_later = vec![least; bases];
     for (change, urgency) in changes.iter().zip(&mut urgencies).rev() {
         let worst = &mut worst_later[usize::from(change.base)];
         *worst = (*worst).min(*urgency);

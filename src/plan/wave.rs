@@ -12,10 +12,10 @@ use serde::Serialize;
 use super::Plan;
 use super::schedule::{Capacity, arrange};
 use super::senders::{Candidates, Senders};
-use super::urgency::{Urgency, most_urgent_first};
+use super::urgency::{SPREAD, Urgency, most_urgent_first};
 use crate::cluster::{Base, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{PlanIndex, Shown, padded};
+use crate::util::{Lists, PlanIndex, Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///
@@ -215,7 +215,7 @@ impl Plan {
             return self;
         }
         let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
-        self.in_order(&order, |_| ()).divided(most).with_sorted_waves()
+        self.in_order(&order).divided(most).with_sorted_waves()
     }
 
     /// Divides each wave into parts of at most `most` changes.
@@ -241,21 +241,47 @@ impl Plan {
         topology: &Topology,
         has_confined: bool,
     ) -> Self {
-        let urgencies = if has_confined {
-            self.urgencies(&self.changes, mapping, topology)
-        } else if let Some(last) = self.last_late_repair(topology) {
-            let urgencies = self.urgencies_of_outage(&self.changes, mapping, topology);
-            if !urgencies[..self.end_of(self.wave_of(last))].contains(&Urgency::NONE) {
-                return self;
-            }
-            urgencies
-        } else {
+        let late_repair = self.last_late_repair(topology);
+        if !has_confined && late_repair.is_none() {
             return self;
+        }
+        // Replicas that are down have the stage 0. A run orders them by itself.
+        let mut stages = if has_confined {
+            self.distances(&self.changes, mapping, topology)
+        } else {
+            vec![SPREAD; self.changes.len()]
         };
-        let stage = |index: usize| urgencies[index].stage();
-        let mut order: Vec<_> = (0..urgencies.len()).collect();
-        order.sort_by_key(|&index| stage(index));
-        self.in_order(&order, stage)
+        for stage in &mut stages {
+            *stage += 1;
+        }
+        for index in self.urgent_in_outage(mapping, topology) {
+            stages[index] = 0;
+        }
+        let earlier = late_repair.map_or(0, |last| self.end_of(self.wave_of(last)));
+        if !has_confined && stages[..earlier].iter().all(|&stage| stage == 0) {
+            return self;
+        }
+
+        let waves = self.ends.len();
+        let parts = (0..waves).flat_map(|wave| {
+            let range = self.wave_range(wave);
+            let of_wave = stages[range.clone()].iter().zip(&self.changes[range]);
+            of_wave.map(move |(&stage, &change)| (usize::from(stage) * waves + wave, change))
+        });
+        let count = usize::from(SPREAD + 2) * waves;
+        let (changes, mut ends) = Lists::sorted(count, parts, self.changes[0]).into_parts();
+        ends.dedup();
+        ends.retain(|&end| end > 0);
+        Self { changes, ends, ..self }
+    }
+
+    /// The indices of the changes that are urgent since services are down.
+    fn urgent_in_outage(&self, mapping: &PrefixMapping, topology: &Topology) -> Vec<usize> {
+        if !topology.are_up(&topology.locate(mapping.boxed_names())).contains(&false) {
+            return Vec::new();
+        }
+        let urgencies = self.urgencies_of_outage(&self.changes, mapping, topology);
+        (0..urgencies.len()).filter(|&index| urgencies[index] != Urgency::NONE).collect()
     }
 
     /// The index of the last change that replaces a service that is down, unless it is in the first wave.
@@ -274,12 +300,11 @@ impl Plan {
     }
 
     /// Reorders the changes. Each new wave is a part of an old one, so it keeps the limits per
-    /// service. Its changes are all of one `stage`.
-    fn in_order<S: Eq>(mut self, order: &[usize], stage: impl Fn(usize) -> S) -> Self {
-        let part_of = |index: usize| (stage(index), self.wave_of(index));
+    /// service.
+    fn in_order(mut self, order: &[usize]) -> Self {
         let mut end = 0;
         let mut ends = Vec::new();
-        for part in order.chunk_by(|&a, &b| part_of(a) == part_of(b)) {
+        for part in order.chunk_by(|&a, &b| self.wave_of(a) == self.wave_of(b)) {
             end += part.len();
             ends.push(end);
         }

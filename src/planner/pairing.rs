@@ -98,18 +98,10 @@ impl<'a> Pairing<'a> {
     /// The number of domains that have both services. An unknown service is in no domain.
     #[inline]
     fn shared_levels(&self, a: TaskIndex, b: TaskIndex) -> u32 {
-        let domains = self.domains.get_or_init(|| packed_domains(self.topology));
+        let domains = self.domains.get_or_init(|| self.topology.packed_domains());
         match (domains.get(a.index()), domains.get(b.index())) {
             (Some(a), Some(b)) => (a ^ b).leading_zeros() / u16::BITS,
             _ => 0,
         }
     }
-}
-
-fn packed_domains(topology: &Topology) -> Vec<u64> {
-    let pack = |&service| {
-        let domains = Level::ALL.map(|level| topology.domain_at(level, service) as u64);
-        domains.into_iter().fold(0, |packed, domain| packed << u16::BITS | domain)
-    };
-    topology.by_location().iter().map(pack).collect()
 }

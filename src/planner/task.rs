@@ -224,10 +224,20 @@ impl<'a> Task<'a> {
 
     /// Makes the plan of these changes. Those of a base are adjacent and in order.
     pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
+        self.plan_beside(changes, proof, true)
+    }
+
+    /// The same, which is faster without `breaches` of the caps.
+    pub(crate) fn plan_beside(
+        &self,
+        changes: Vec<RawChange<TaskIndex>>,
+        proof: Option<Proof>,
+        breaches: bool,
+    ) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
         let settings = Settings::of(&self.topology, self.rules, &self.shares);
         let has_confined =
-            changes.iter().any(|change| self.confinement(change.base.into()).is_some());
+            breaches && changes.iter().any(|change| self.confinement(change.base.into()).is_some());
         let plan = self.plan_from(origin, changes, proof).with_settings(settings);
         if !has_confined && self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
             return plan;

@@ -298,6 +298,15 @@ impl Topology {
         self.domain_of(level, service).expect("a service of this topology has a domain")
     }
 
+    /// For each place, the indices of its four domains in 16 bits each, with the site in the highest.
+    pub(crate) fn packed_domains(&self) -> Vec<u64> {
+        let pack = |&service| {
+            let domains = Level::ALL.map(|level| self.domain_at(level, service) as u64);
+            domains.into_iter().fold(0, |packed, domain| packed << u16::BITS | domain)
+        };
+        self.by_location().iter().map(pack).collect()
+    }
+
     /// The finest level at which one domain has all these places. `None` if one has no service.
     pub(crate) fn common_level(&self, places: impl Iterator<Item = Place>) -> Option<Level> {
         // The places of a domain are adjacent.

@@ -367,7 +367,7 @@ fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
         let is_ordinary = matches!(event, Growth | PutLock) && !review.plan.is_empty();
         if let Some(objection) = objection.as_ref().filter(|_| is_ordinary && !was_blocked) {
             assert!(
-                matches!(objection, Objection::Drawback(cause) if cause.concern == Concern::Room),
+                matches!(objection, Objection::Drawback(warning) if warning.concern == Concern::Room),
                 "{case}"
             );
             tally.refused_growths += 1;

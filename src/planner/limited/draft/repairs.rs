@@ -114,7 +114,9 @@ impl Draft<'_> {
         let overload_before = self.loads.overload();
         // A complete repair has only one choice.
         let last_choice = usize::from(invalid.needed - repair.moves);
-        for choice in 0..=last_choice {
+        // The choice is among the replicas that are down.
+        let first_choice = if invalid.up == invalid.replicas { last_choice } else { 0 };
+        for choice in first_choice..=last_choice {
             let former = self.take_state(repair);
             self.apply(repair, choice, goal);
 
