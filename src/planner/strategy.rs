@@ -273,7 +273,7 @@ impl<'a> Replacement<'a> {
 
 impl Task<'_> {
     /// The caps that a strategy tries for each replica. Only one without room exceeds the bare caps.
-    fn caps_in_turn(&self) -> impl Iterator<Item = &Caps> {
+    pub(crate) fn caps_in_turn(&self) -> impl Iterator<Item = &Caps> {
         self.bare.iter().chain([&self.caps])
     }
 }

@@ -136,7 +136,7 @@ impl Task<'_> {
 
         let lacks_replica = kept_replicas < usize::from(self.replicas);
         // Only the second step knows which replicas lack room under the bare caps.
-        let caps = self.bare.as_ref().unwrap_or(&self.caps);
-        lacks_replica && caps.allows(&kept_places.iter().copied(), self.topology.place(new))
+        let (kept, new) = (kept_places.iter().copied(), self.topology.place(new));
+        lacks_replica && self.caps_in_turn().all(|caps| caps.allows(&kept, new))
     }
 }
