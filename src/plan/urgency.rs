@@ -67,27 +67,27 @@ impl Plan {
         let distance =
             |differences: u64| SPREAD - (differences.leading_zeros() / u16::BITS).to_le_bytes()[0];
 
-        // For each base: the domains of one replica, and the bits in which the others differ.
-        let of_row = |row: &[MappingIndex]| match row.split_first() {
-            Some((first, others)) => {
-                let first = old[first.index()];
-                (first, others.iter().fold(0, |bits, name| bits | (first ^ old[name.index()])))
-            }
-            None => (0, u64::MAX),
+        // The distance of a base is that between its first replica and the farthest one.
+        let first = |row: &[MappingIndex]| row.first().map(|name| old[name.index()]);
+        let of_row = |row: &[MappingIndex]| {
+            let Some(first) = first(row) else { return SPREAD };
+            distance(row.iter().fold(0, |bits, name| bits | (first ^ old[name.index()])))
         };
+
         let mut bases: Vec<_> = mapping.rows().map(of_row).collect();
         for (change, apart) in changes.iter().zip(&mut distances) {
-            let (first, differences) = &mut bases[usize::from(change.base)];
-            let further = new.get(change.to.index()).map_or(0, |to| *first ^ to);
-            if further > *differences && distance(further) > distance(*differences) {
-                *apart = distance(*differences);
-                *differences = further;
+            let base = usize::from(change.base);
+            if bases[base] < SPREAD
+                && let Some((first, to)) = first(mapping.row(base)).zip(new.get(change.to.index()))
+                && distance(first ^ to) > bases[base]
+            {
+                *apart = std::mem::replace(&mut bases[base], distance(first ^ to));
             }
         }
         with_later_ones(distances, SPREAD, changes, bases.len())
     }
 
-    /// The same, if only services that are down count.
+    /// Like [`Plan::urgencies`], if only services that are down count.
     pub(super) fn urgencies_of_outage(
         &self,
         changes: &[RawChange<PlanIndex>],
