@@ -1,6 +1,6 @@
 //! The files of released versions open, whole. Version 0.5.1 has written the rules and the plan in
 //! `tests/released/`, 0.8.0 the limited plan, 0.9.0 `held.json`, 0.10.0 `capped.json` and the
-//! decommission, and 0.12.0 `bare.json`. With the services and the mapping, the rules are also a dump.
+//! decommission, and the release after 0.11.0 `bare.json`. With the services and the mapping, the rules are also a dump.
 
 use std::fs;
 use std::path::Path;
