@@ -16,22 +16,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::room::Room;
 use crate::cluster::{Digits, Level, Rules, ServiceIndex, Topology};
 
-/// Rules that state every cap.
-pub(super) struct DefaultCaps {
-    pub(super) bare: Rules,
-    pub(super) within_limits: Rules,
-}
-
-/// Gives each level without a stated cap its default.
+/// Gives each level without a stated cap its default, and its bare cap if that is tighter.
 pub(super) fn default_caps(
     rules: Rules,
     topology: &Topology,
     digits: Digits,
     fixed: &Fixed,
-) -> DefaultCaps {
+) -> Rules {
     let rules = rules.with_following_caps(topology);
     if !rules.has_default_caps() {
-        return DefaultCaps { bare: rules, within_limits: rules };
+        return rules;
     }
     let bases = digits.count() as u64;
     let listed = (bases * u64::from(rules.replicas())).saturating_sub(fixed.unlisted);
@@ -39,10 +33,11 @@ pub(super) fn default_caps(
     let within_limits =
         rules.tightest(|rules| space.room(rules) >= listed && fixed.leaves_room(topology, rules));
     if fixed.loads.is_empty() && fixed.rows.is_empty() && !topology.has_max_loads() {
-        return DefaultCaps { bare: within_limits, within_limits };
+        return within_limits;
     }
     let space = Space::new(topology, bases, |service| fixed.bare_room(topology, service, bases));
-    DefaultCaps { bare: rules.tightest(|rules| space.room(rules) >= listed), within_limits }
+    let bare = rules.tightest(|rules| space.room(rules) >= listed);
+    within_limits.with_bare_caps(Level::ALL.map(|level| bare.get_at_most(level)))
 }
 
 impl Rules {

@@ -45,8 +45,6 @@ use crate::cluster::{Digits, Level, Rules, Topology};
 pub struct RulesInForce {
     /// They state the cap of each level.
     rules: Rules,
-    /// By level; `None` unless a limit has loosened its cap.
-    bare_caps: [Option<u16>; 4],
 }
 
 impl Rules {
@@ -78,19 +76,16 @@ impl Rules {
 impl RulesInForce {
     /// The rules in force beside services that get no replicas.
     pub(crate) fn new(rules: Rules, topology: &Topology, digits: Digits, fixed: &Fixed) -> Self {
-        let caps = default_caps(rules, topology, digits, fixed);
-        Self::stored(caps.within_limits, Level::ALL.map(|level| caps.bare.get_at_most(level)))
+        Self::stated(default_caps(rules, topology, digits, fixed))
     }
 
-    /// The rules of a stored plan. Nothing is derived: a level without a cap has none.
-    pub(crate) fn stored(rules: Rules, mut bare_caps: [Option<u16>; 4]) -> Self {
-        for level in Level::ALL {
-            bare_caps[level.index()].take_if(|cap| *cap >= rules.most_in(level));
-        }
-        Self { rules: rules.without_default_caps(), bare_caps }
+    /// Rules of which nothing is derived, such as those of a stored plan: a level without a cap has none.
+    pub(crate) fn stated(rules: Rules) -> Self {
+        Self { rules: rules.without_default_caps() }
     }
 
-    /// Rules that state these [caps](Self::cap), so that they stay the same on any cluster.
+    /// Rules that state these [caps](Self::cap), so that they stay the same on any cluster. They keep the
+    /// [bare caps](Self::bare_cap) too, until a cap or the number of replicas is set.
     #[must_use]
     pub const fn to_rules(self) -> Rules {
         self.rules
@@ -98,10 +93,11 @@ impl RulesInForce {
 
     /// The same caps, if no domains get equal loads.
     #[cfg(feature = "review")]
-    pub(crate) const fn by_weight(self) -> Self {
+    pub(crate) fn by_weight(self) -> Self {
         // A degradation moves to another level, so the cap of its old level has to stay.
         let level = self.rules.get_level();
-        Self { rules: self.rules.cluster_level().with_cap(level, self.cap(level)), ..self }
+        let rules = self.rules.cluster_level().with_cap(level, self.cap(level));
+        Self { rules: rules.with_bare_caps(self.rules.bare_caps()) }
     }
 
     /// The wanted number of replicas.
@@ -122,24 +118,19 @@ impl RulesInForce {
     /// [cap](Self::cap).
     #[must_use]
     pub const fn bare_cap(self, level: Level) -> u16 {
-        match self.bare_caps[level.index()] {
+        match self.rules.bare_caps()[level.index()] {
             Some(cap) => cap,
             None => self.cap(level),
         }
     }
 
-    /// By level: the bare cap, if a limit has loosened it.
-    pub(crate) const fn loosened_caps(self) -> [Option<u16>; 4] {
-        self.bare_caps
-    }
-
     /// Rules that state the bare caps. `None` unless a limit has loosened one.
     pub(crate) fn bare(self) -> Option<Rules> {
-        let state = |rules: Rules, level: Level| match self.bare_caps[level.index()] {
+        let state = |rules: Rules, level: Level| match self.rules.bare_caps()[level.index()] {
             Some(cap) => rules.with_cap(level, cap),
             None => rules,
         };
-        let is_loosened = self.bare_caps.iter().any(Option::is_some);
+        let is_loosened = self.rules.bare_caps().iter().any(Option::is_some);
         is_loosened.then(|| Level::ALL.into_iter().fold(self.rules, state))
     }
 

@@ -21,8 +21,6 @@ pub(crate) struct Settings {
     pub(super) max_loads: BTreeMap<Box<str>, NonZeroU32>,
     /// By the name of the domain.
     pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
-    /// By level, if a limit has loosened its cap.
-    pub(super) bare_caps: [Option<u16>; 4],
     pub(super) shares: ShareKind,
 }
 
@@ -30,7 +28,7 @@ impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Settings {
             weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps),
-            bare_caps, shares,
+            shares,
         }}
     }
 }
@@ -40,11 +38,10 @@ impl Settings {
         weights: BTreeMap::new(),
         max_loads: BTreeMap::new(),
         caps: BTreeMap::new(),
-        bare_caps: [None; 4],
         shares: ShareKind::Plain,
     };
 
-    pub(crate) fn of(topology: &Topology, rules: RulesInForce, shares: &Shares) -> Self {
+    pub(crate) fn of(topology: &Topology, shares: &Shares) -> Self {
         let has_weights = topology.has_weights();
         let weight_entry = |service: &Service| {
             let is_listed = has_weights && service.weight() > NonZeroU16::MIN;
@@ -58,7 +55,6 @@ impl Settings {
             weights: topology.services().iter().filter_map(weight_entry).collect(),
             max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
             caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
-            bare_caps: rules.loosened_caps(),
             shares: shares.kind(),
         }
     }
@@ -72,7 +68,7 @@ impl Plan {
     /// The rules that were in force for the plan. `None` for a plan without a [goal](Plan::goal).
     #[must_use]
     pub fn rules(&self) -> Option<RulesInForce> {
-        Some(RulesInForce::stored(self.goal()?.rules(), self.settings.bare_caps))
+        Some(RulesInForce::stated(self.goal()?.rules()))
     }
 
     /// Returns the topology on which to check the mapping after the plan.

@@ -40,7 +40,7 @@ pub(crate) struct Task<'a> {
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
     /// The caps of the bare cluster. `None` unless a limit has loosened them.
-    pub(crate) bare: Option<Caps>,
+    pub(super) bare: Option<Caps>,
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
     pub(super) floors: Vec<Floors>,
@@ -227,7 +227,7 @@ impl<'a> Task<'a> {
         self.plan_beside(changes, proof, true)
     }
 
-    /// The same, which is faster without `breaches` of the caps.
+    /// Like [`Task::plan`]. If no base has `breaches` of the caps, none is in one domain, which saves a pass.
     pub(crate) fn plan_beside(
         &self,
         changes: Vec<RawChange<TaskIndex>>,
@@ -235,7 +235,7 @@ impl<'a> Task<'a> {
         breaches: bool,
     ) -> Plan {
         let origin = Origin::Goal(Box::new(self.goal.clone()));
-        let settings = Settings::of(&self.topology, self.rules, &self.shares);
+        let settings = Settings::of(&self.topology, &self.shares);
         let has_confined =
             breaches && changes.iter().any(|change| self.confinement(change.base.into()).is_some());
         let plan = self.plan_from(origin, changes, proof).with_settings(settings);

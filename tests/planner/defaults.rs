@@ -156,18 +156,17 @@ fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
                 return assert!(mapping.rebalance(topology, &options.rules(uncapped)).is_err());
             }
         };
-        assert_eq!(plan.goal().unwrap().rules(), expected);
+        let stated = plan.goal().unwrap().rules();
+        // The setter leaves only the caps in force.
+        assert_eq!(stated.with_replicas(rules.replicas()).unwrap(), expected);
         let bare = default_caps::bare(&remaining, mapping.num_bases(), *rules, &staying);
         let bare = LEVELS.map(|level| {
             let binds = domains::cap(bare, level) < default_caps::most_in(expected, level);
             if binds { bare } else { expected }.stated_cap(level)
         });
         assert_eq!(LEVELS.map(|level| plan.rules().unwrap().bare_cap(level)), bare);
-        if bare == caps(&plan) {
-            assert_eq!(plan, mapping.rebalance(topology, &options.rules(expected)).unwrap());
-        } else {
-            loosened += 1;
-        }
+        assert_eq!(plan, mapping.rebalance(topology, &options.rules(stated)).unwrap());
+        loosened += usize::from(bare != caps(&plan));
     });
     figures::coverage("loosened", loosened);
 }

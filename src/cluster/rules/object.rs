@@ -18,6 +18,8 @@ pub(crate) struct RulesObject {
     pub(crate) level: Option<LoadLevel>,
     pub(crate) degradation: u16,
     pub(crate) at_most: AtMost,
+    #[serde(skip_serializing_if = "AtMost::is_empty")]
+    pub(crate) bare_caps: AtMost,
 
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) spread: bool,
@@ -83,6 +85,10 @@ impl AtMost {
     pub(crate) const fn by_level(&self) -> [Option<u16>; 4] {
         [self.site, self.rack, self.host, self.volume]
     }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_level() == [None; 4]
+    }
 }
 
 impl From<[Option<u16>; 4]> for AtMost {
@@ -100,13 +106,14 @@ impl RulesObject {
 
 impl From<Rules> for RulesObject {
     fn from(rules: Rules) -> Self {
-        let Rules { replicas, min_dist, level, degradation, at_most, spread } = rules;
+        let Rules { replicas, min_dist, level, degradation, at_most, bare_caps, spread } = rules;
         Self {
             replicas: replicas.get(),
             min_dist,
             level: Some(level),
             degradation,
             at_most: at_most.into(),
+            bare_caps: bare_caps.into(),
             spread,
         }
     }
@@ -116,7 +123,8 @@ impl TryFrom<RulesObject> for Rules {
     type Error = RulesError;
 
     fn try_from(object: RulesObject) -> Result<Self, RulesError> {
-        let RulesObject { replicas, min_dist, level, degradation, at_most, spread } = object;
+        let RulesObject { replicas, min_dist, level, degradation, at_most, bare_caps, spread } =
+            object;
         let level = level.unwrap_or(Self::DEFAULT.level);
         // The setters reject the values that no base could satisfy.
         let mut rules = Self { min_dist, level, spread, ..Self::new(replicas)? };
@@ -127,6 +135,11 @@ impl TryFrom<RulesObject> for Rules {
                 rules = rules.at_most(capped_level, cap)?;
             }
         }
-        Ok(rules)
+
+        let bare_caps = bare_caps.by_level();
+        match Level::ALL.into_iter().find(|level| bare_caps[level.index()] == Some(0)) {
+            Some(level) => Err(RulesError::NoReplicaAllowed { level }),
+            None => Ok(rules.with_bare_caps(bare_caps)),
+        }
     }
 }

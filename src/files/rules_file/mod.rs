@@ -163,6 +163,7 @@ impl RulesFile {
             level: self.level,
             degradation,
             at_most: caps.into(),
+            bare_caps: [None; 4].into(),
             spread: self.spread.unwrap_or(false),
         })
     }

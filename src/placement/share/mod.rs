@@ -138,7 +138,7 @@ impl Shares {
             Vec::new()
         };
         let tolerance = Tolerance::default();
-        let is_loosened = in_force.loosened_caps().map(|cap| cap.is_some());
+        let is_loosened = rules.bare_caps().map(|cap| cap.is_some());
         Ok(Self { services, domains, max_loads, bases, tolerance, is_loosened, absent, held: None })
     }
 

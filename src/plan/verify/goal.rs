@@ -38,7 +38,7 @@ impl GoalCheck<'_> {
         let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
         check_put_locked(goal, &topology)?;
-        let rules = RulesInForce::stored(goal.rules(), self.plan.settings.bare_caps);
+        let rules = RulesInForce::stated(goal.rules());
         let shares = goal.shares(before, &topology, rules, Some(self.plan.settings.shares));
         let shares = shares.map_err(CertificateError::Unsatisfiable)?;
         let terms = Terms::new((before, places.clone()), &topology, &shares, goal)?;

@@ -262,6 +262,21 @@ fn a_plan_file_has_the_bare_caps_that_its_proof_needs() {
 }
 
 #[test]
+fn the_rules_of_a_goal_give_the_same_shares_until_a_cap_is_set() {
+    let cluster = topology(TIGHT);
+    let first = bootstrap(&topology(&TIGHT.replace("<7", "")), digits(1), Rules::default());
+    let plan = first.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    let after = first.apply(&plan).unwrap();
+    let is_clean = |rules| after.check(&cluster, &CheckOptions::new(rules)).is_clean();
+
+    let rules = plan.goal().unwrap().rules();
+    assert!(rules.to_string().ends_with("bare_caps rack=1"));
+    assert!(is_clean(rules));
+    assert!(is_clean(serde_json::from_str(&serde_json::to_string(&rules).unwrap()).unwrap()));
+    assert!(!is_clean(rules.at_most(Level::Rack, 2).unwrap()));
+}
+
+#[test]
 fn each_strategy_fills_the_small_rack_first() {
     let unlimited = topology(&TIGHT.replace("<7", ""));
     let first = bootstrap(&unlimited, digits(1), Rules::default());

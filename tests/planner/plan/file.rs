@@ -143,8 +143,8 @@ impl<'de> Visitor<'de> for KeyCollector {
 
 #[test]
 fn keys_are_written_in_a_fixed_order() {
-    let all_keys = "format command digits replicas min_dist level degradation at_most spread \
-        tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
+    let all_keys = "format command digits replicas min_dist level degradation at_most bare_caps \
+        spread tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
         leaving bases strategy domain_bands max_moves max_moves_per_base renamed starting_empty \
         digest digest_after moves removals lower_bound minimal certificate waves";
     let all_keys = all_keys.split_whitespace().collect_vec();
@@ -159,7 +159,7 @@ fn keys_are_written_in_a_fixed_order() {
     assert_order(crate::ordinary::decommission_without_domain_bands());
     for_all(
         200,
-        satisfiable(Size::SMALL).mostly_default().with_rare(&[11, 62]),
+        satisfiable(Size::SMALL).mostly_default().with_rare(&[11, 23, 62]),
         |instance, seed| {
             plans_of_every_kind(&instance, seed).into_iter().for_each(&mut assert_order);
         },

@@ -1,7 +1,7 @@
 //! The keys that have the goal of a plan: its rules, services, bases and limits.
 
 use super::{Command, Keys, StrategyName, base_set, base_set_unless_empty, take, to_bases};
-use crate::cluster::{Digits, Rules, RulesError, RulesObject};
+use crate::cluster::{AtMost, Digits, Level, Rules, RulesError, RulesObject};
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::plan::file::PlanFileError;
 use crate::plan::file::values::{Fraction, LevelName, Name, Object, Set};
@@ -23,6 +23,7 @@ impl Keys {
         self.level = rules.level.map(LevelName);
         self.degradation = Some(rules.degradation);
         self.at_most = Some(Object(rules.at_most));
+        self.bare_caps = (!rules.bare_caps.is_empty()).then_some(Object(rules.bare_caps));
         self.spread = rules.spread.then_some(true);
         self.tolerance = Some(Fraction(goal.tolerance()));
 
@@ -81,11 +82,22 @@ impl Keys {
             level: Some(take!(self.level)?.0),
             degradation: take!(self.degradation)?,
             at_most: take!(self.at_most)?.0,
+            bare_caps: AtMost::default(),
             spread: self.spread.take().unwrap_or_default(),
         };
         let invalid = |error: RulesError| PlanFileError::new(error.key(), error.to_string());
         // A plan means the caps that it has. Nothing is derived for it.
-        rules.try_into().map(Rules::without_default_caps).map_err(invalid)
+        let rules = rules.try_into().map(Rules::without_default_caps).map_err(invalid)?;
+
+        let Some(Object(bare_caps)) = self.bare_caps.take() else { return Ok(rules) };
+        for (level, cap) in Level::ALL.into_iter().zip(bare_caps.by_level()) {
+            let in_force = rules.most_in(level);
+            if cap.is_some_and(|cap| cap == 0 || cap >= in_force) {
+                let message = format!("expected a cap above 0 and below {level}={in_force}");
+                return Err(PlanFileError::new("bare_caps", message));
+            }
+        }
+        Ok(rules.with_bare_caps(bare_caps.by_level()))
     }
 
     fn services(&mut self) -> Result<GoalServices, PlanFileError> {

@@ -13,7 +13,7 @@ use super::values::{
     SkippedStep, Weight,
 };
 use super::waves::Waves;
-use crate::cluster::{AtMost, Base, Digits, Level, MinDist, Prefix, Rules};
+use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix};
 use crate::mapping::Alias;
 use crate::placement::ShareKind;
 use crate::plan::schedule::Schedule;
@@ -148,7 +148,6 @@ impl Keys {
     /// The keys of a plan, except for the last three.
     pub(super) fn new(plan: &Plan) -> Self {
         let weights = plan.weights().map(|(address, weight)| (address, Weight(weight)));
-        let bare_caps = plan.settings.bare_caps;
         let mut keys = Self {
             format: Some(Format::First),
             namespace: plan.namespace.clone().map(Name),
@@ -156,7 +155,6 @@ impl Keys {
             weight: ByName::unless_empty(weights),
             max_load: ByName::unless_empty(plan.max_loads()),
             at_most_in: ByName::unless_empty(plan.at_most()),
-            bare_caps: (bare_caps != [None; 4]).then(|| Object(bare_caps.into())),
             counts_held: (plan.settings.shares != ShareKind::Plain).then_some(true),
             capped_shares: (plan.settings.shares == ShareKind::HeldAndCapped).then_some(true),
             renamed: alias_map_unless_empty(plan),
@@ -190,7 +188,7 @@ impl Keys {
         let origin = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
         let settings = match &origin {
-            Origin::Goal(goal) => self.settings(goal.rules())?,
+            Origin::Goal(_) => self.settings(),
             Origin::Diff | Origin::Undo | Origin::Part => Settings::NONE,
         };
         let bands = self.counted_bands(command);
@@ -221,32 +219,18 @@ impl Keys {
         aliases.into_iter().map(|(Name(id), Name(address))| (id, address)).collect()
     }
 
-    fn settings(&mut self, rules: Rules) -> Result<Settings, PlanFileError> {
+    fn settings(&mut self) -> Settings {
         let weights = ByName::take(&mut self.weight);
-        Ok(Settings {
+        Settings {
             weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
-            bare_caps: self.bare_caps(rules)?,
             shares: match (self.counts_held.take(), self.capped_shares.take()) {
                 (Some(true), Some(true)) => ShareKind::HeldAndCapped,
                 (Some(true), _) => ShareKind::Held,
                 _ => ShareKind::Plain,
             },
-        })
-    }
-
-    fn bare_caps(&mut self, rules: Rules) -> Result<[Option<u16>; 4], PlanFileError> {
-        let Some(Object(caps)) = self.bare_caps.take() else { return Ok([None; 4]) };
-        let caps = caps.by_level();
-        for (level, cap) in Level::ALL.into_iter().zip(caps) {
-            let in_force = rules.most_in(level);
-            if cap.is_some_and(|cap| cap == 0 || cap >= in_force) {
-                let message = format!("expected a cap above 0 and below {level}={in_force}");
-                return Err(PlanFileError::new("bare_caps", message));
-            }
         }
-        Ok(caps)
     }
 
     /// The bases that start empty. The plan must change each of them.
