@@ -5,7 +5,10 @@
 
 use std::cell::Cell;
 
-use meta0::{BootstrapOptions, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance, Topology};
+use meta0::{
+    Base, BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Tolerance,
+    Topology,
+};
 use proptest::prelude::*;
 
 use super::budget::{least_repairs_left, repairs_left};
@@ -14,7 +17,7 @@ use crate::bands::Kept;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
 use crate::notation::{self, digits, rebalancing, rules, topology};
-use crate::{depth, figures};
+use crate::{depth, domains, figures};
 
 /// Whether a plan takes a service or domain further from its band, without a tolerance.
 fn makes_a_load_worse(
@@ -139,7 +142,8 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
     figures::coverage("judged", judged);
 }
 
-/// All 256 bases are invalid, and most repairs keep the loads only together with other repairs.
+/// All 256 bases are invalid, and most repairs keep the loads only together with other repairs. A
+/// base in one rack gets a second rack first, which counts here like a repair.
 #[test]
 fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
     let topology = read_topology("services-12.conscience.json");
@@ -151,7 +155,13 @@ fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
         let budget = reported_budget(&plan);
         let repaired = 256 - budget.to_mend;
         let maximum = 256 - budget.least_to_mend;
-        assert!(2 * repaired >= maximum, "{budget:?}");
+        let after = mapping.apply(&plan).unwrap();
+        let is_freed = |&base: &Base| {
+            let is_confined = |mapping| domains::is_confined(mapping, &topology, base, Level::Rack);
+            is_confined(&mapping) && !is_confined(&after)
+        };
+        let freed = digits(2).bases().filter(is_freed).count();
+        assert!(2 * repaired.max(freed) >= maximum, "{freed} freed, {budget:?}");
     }
 }
 

@@ -195,7 +195,7 @@ impl Case {
     }
 
     /// Takes the next step each night. Panics if a program would have to ask a person after the first
-    /// night. `None` if the change is not approved.
+    /// night, unless the loose caps let this night make a level fatal. `None` if the change is not approved.
     fn follow_the_guide(&self) -> Option<GuidedSeries> {
         let name = &self.name;
         let complete = self.review(&self.mapping, &self.options);
@@ -204,17 +204,24 @@ impl Case {
 
         let mut mapping = self.mapping.clone();
         let mut warned = Vec::new();
+        let mut fatal_nights = 0;
         for _ in 0..4 * self.nights {
             let review = self.review(&mapping, &nightly);
             assert!(review.mistakes.is_empty(), "{name}: {review:?}");
             for warning in review.drawbacks.iter().filter(|drawback| drawback.is_warning) {
+                if warning.concern == Concern::QuorumLoss
+                    && makes_a_level_fatal(&mapping, &review.after)
+                {
+                    fatal_nights += 1;
+                    continue;
+                }
                 assert_eq!(warning.concern, Concern::LargerLoss, "{name}: {review:?}");
                 warned.push(mapping.clone());
             }
             if review.plan.shortfall().is_none() {
                 // The share of a domain can be rounded up or down.
                 let ends_as_safe = worst_loss(&review.after) <= worst_loss(&complete.after) + 1;
-                return Some(GuidedSeries { warned, ends_as_safe });
+                return Some(GuidedSeries { warned, fatal_nights, ends_as_safe });
             }
             mapping = review.after.clone();
         }
@@ -226,6 +233,8 @@ impl Case {
 struct GuidedSeries {
     /// The mappings before the nights that warn of a larger loss.
     warned: Vec<PrefixMapping>,
+    /// The number of nights that make a level fatal, and warn of it.
+    fatal_nights: usize,
     /// Whether its worst loss ends as low as that of the approved plan.
     ends_as_safe: bool,
 }
@@ -276,16 +285,32 @@ fn fatal_levels(mapping: &PrefixMapping) -> BTreeSet<(usize, bool)> {
 #[test]
 fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     let mut warnings = 0;
+    let mut fatal_nights = 0;
     let mut less_safe = Vec::new();
     for change in [Change::Growth, Change::Drain, Change::Weights] {
         for seed in seeds(depth::pick(2, 300)).chain(rare_seeds(&[33])) {
             let Some(series) = Case::draw(change, seed).follow_the_guide() else { continue };
             warnings += series.warned.len();
+            fatal_nights += series.fatal_nights;
             less_safe.extend((!series.ends_as_safe).then_some((change, seed)));
         }
     }
     figures::quality("less safe than the approved plan", less_safe.len());
     figures::quality("warnings", warnings);
+    figures::quality("nights that make a level fatal", fatal_nights);
+}
+
+/// The stated caps let a rack have three of five replicas. The complete plan gives none as many, but
+/// one night does, and its review objects.
+#[test]
+fn a_night_of_an_approved_drain_can_make_racks_fatal_under_loose_caps() {
+    let case = Case::new(
+        5,
+        4,
+        "s0.r0: -h1 h2 h0 | s1.r1: h1 h2 h0 | s0.r2: -h1 h3 h0 h2 | s1.r3: h0 h1 | \
+         s0.r4: -h0 h2 h1 | s1.r5: h0 h1 h2",
+    );
+    assert_eq!(case.follow_the_guide().unwrap().fatal_nights, 1);
 }
 
 #[test]

@@ -87,7 +87,9 @@ impl Kept {
     /// The bare caps that are tighter than those in force.
     pub(crate) fn bare_caps(&self, topology: &Topology, bases: usize, rules: Rules) -> BareCaps {
         if default_caps::are_stated(rules) {
-            return BareCaps::new();
+            // The rules of a goal state them too.
+            let json = serde_json::to_value(rules).unwrap();
+            return serde_json::from_value(json["bare_caps"].clone()).unwrap_or_default();
         }
         let in_force = self.in_force(topology, bases, rules);
         let bare = default_caps::bare(topology, bases, rules, &self.staying);
@@ -111,16 +113,20 @@ impl Kept {
         Self { absent, ..Self::default() }
     }
 
-    /// For the goal of a plan, if that is a rebalance. `rules` are those that it was given.
+    /// For the goal of a plan. `rules` are those that it was given.
     pub(crate) fn of(
         plan: &Plan,
         mapping: &PrefixMapping,
         topology: &Topology,
         rules: Rules,
     ) -> Self {
-        let Some(goal @ Goal::Rebalance(_)) = plan.goal() else { return Self::default() };
-        let remaining = domains::drained(topology, plan.drained());
-        Self::held(mapping, &remaining, (rules, goal.tolerance()), plan.held())
+        let Some(goal) = plan.goal() else { return Self::default() };
+        let given = (rules, goal.tolerance());
+        if let Goal::Decommission { services, options } = goal {
+            let leaving = services.iter().map(String::as_str).collect_vec();
+            return Self::decommission(mapping, topology, given, &leaving, options.get_bases());
+        }
+        Self::held(mapping, &domains::drained(topology, plan.drained()), given, plan.held())
     }
 
     /// For a rebalance that holds some services. They don't count if nothing has to move.
