@@ -1,5 +1,7 @@
 //! The search for files before a first mapping, on namespaces that are too large to simulate.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -66,10 +68,30 @@ fn no_file() -> Value {
 }
 
 #[test]
-fn a_thousand_services_are_all_asked_with_a_bounded_number_of_requests() {
-    let (objection, requests) = check(1_000, |_| no_file());
-    assert_eq!(objection, None);
-    assert!(requests <= 4_096 + 2 * 63 + 1_000 + 12, "{requests}");
+fn the_only_file_of_a_namespace_is_found_in_its_last_base() {
+    let status = |name: &str, path: &str| {
+        if name == "s2:1" && path.contains("cid=FFFF") { json!({"status": 200}) } else { no_file() }
+    };
+
+    let (objection, requests) = check_with(3, status, "");
+
+    assert!(
+        matches!(objection, Some(RunError::LostMapping { base, .. }) if base.index() == 0xFFFF)
+    );
+    assert!(requests <= 65_536 + 3 + 12, "{requests}");
+}
+
+#[test]
+fn each_base_and_each_of_many_services_is_asked_with_a_bounded_number_of_requests() {
+    let bases = RefCell::new(BTreeSet::new());
+    let status = |_: &str, path: &str| {
+        bases.borrow_mut().insert(path.split_once("cid=").unwrap().1[..4].to_owned());
+        json!({"status": 431})
+    };
+    // The last service is alone in its request.
+    let (objection, requests) = check_with(17, status, "");
+    assert_eq!((objection, bases.borrow().len()), (None, 65_536));
+    assert!(requests <= 65_536 + 2 * 2 + 17 + 12, "{requests}");
 
     let of_last = |name: &str| if name == "s9:1" { json!({"status": 200}) } else { no_file() };
     let (objection, _) = check(1_000, of_last);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::meta0;
-use super::state::Handle;
+use super::state::{Handle, Search};
 use crate::cluster::{Base, Digits, Prefix};
 use crate::mapping::PrefixMapping;
 use crate::plan::Plan;
@@ -44,6 +44,7 @@ pub(super) struct CheckedMeta0 {
 /// and what their version can do.
 pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<CheckedPlan, RunError> {
     check_name(handle, plan)?;
+    handle.with(|state| state.own.search = Search::EveryBase);
     let checked = check_proxies(handle).await?;
     let mapping = handle.with(|state| state.own.mapping.clone());
     let services = services_of_plan(plan, &mapping);
@@ -160,6 +161,7 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
 
 /// Fails unless the namespace has never had a mapping.
 pub(super) async fn check_new(handle: &Handle) -> Result<(), RunError> {
+    handle.with(|state| state.own.search = Search::EveryBase);
     match check_meta0(handle).await.comparison {
         Ok(comparison) => comparison.check_new(handle).await,
         Err(failure) => Err(RunError::UnseenMeta0 { reason: failure.to_string() }),

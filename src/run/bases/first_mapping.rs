@@ -6,49 +6,86 @@
 
 use itertools::{Itertools, iproduct};
 
-use super::state::Handle;
+use super::state::{Handle, Search};
 use crate::cluster::{Base, Digits};
 use crate::plan::course::Peers;
 use crate::proxy::status::{NO_BASE, NO_SUCH_TYPE, OK};
 use crate::proxy::{Answer, Cause, ContainerId, Meta2Request, Reference, Request};
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{ask, digits_in, find_down};
-use crate::run::report::{Hindrance, RunError};
+use crate::run::report::{Hindrance, RunError, RunProgress};
 
-/// The maximum number of requests for the bases of indexes, and again for other bases. IDs are hashes,
-/// so the first bases are a fair sample.
-const MAX_REQUESTS: usize = 4096;
+/// The maximum number of requests for the bases of indexes, and again for the other bases of a sample.
+/// IDs are hashes, so the first bases are a fair sample.
+const SAMPLE: usize = 4096;
 
 /// The maximum number of services in one request. A proxy asks them in turn.
 const GROUP: usize = 16;
 
-/// Fails if a meta1 service has the file of a base in the sample, or if too few services answer.
+/// One request: whether some services have the file of a base.
+type Question<'a> = (Base, &'a [String]);
+
+/// Fails if a meta1 service shows the file of a base, or if too few services answer.
 pub(super) async fn check_unused(handle: &Handle) -> Result<(), RunError> {
     let digits = digits_in(0, &ask(handle, 0, &Request::Config).await)?;
     let services = running_services(handle).await?;
-    let groups = || services.chunks(GROUP);
-    let likely = iproduct!(bases_of_indexes(handle, digits).await?, groups()).take(MAX_REQUESTS);
-    let first = iproduct!(digits.bases(), groups()).take(MAX_REQUESTS);
-    let sample: Vec<_> = likely.chain(first).unique().collect();
-    let has = |&(base, group): &(Base, &[String])| Request::Has { base, services: group.to_vec() };
-    for batch in sample.chunks(handle.with(|state| state.options.jobs)) {
-        let answers = handle.send_all(batch.iter().map(has).collect()).await;
-        for (question, mut answer) in batch.iter().zip(answers) {
-            let (base, group) = *question;
-            let mut retry = Retry::brief();
-            loop {
-                match holder(group, &answer) {
-                    Ok(None) => break,
-                    Ok(Some(service)) => return Err(RunError::LostMapping { service, base }),
-                    Err(_) if retry.again(handle).await => {
-                        answer = handle.send(has(question)).await;
-                    }
-                    Err(reason) => return Err(unseen(&has(question), &reason)),
-                }
-            }
+    let groups: Vec<_> = services.chunks(GROUP).collect();
+    let limit = match handle.with(|state| state.own.search) {
+        Search::Sample => SAMPLE,
+        Search::EveryBase => Digits::MAX.count(),
+    };
+    let likely = iproduct!(bases_of_indexes(handle, digits).await?, groups.iter().copied());
+    // Each base has its turn before any has a second one, and the groups take turns too.
+    let others = iproduct!(0..groups.len(), digits.bases())
+        .map(|(round, base)| (base, groups[(round + base.index()) % groups.len()]));
+    let questions: Vec<_> = likely.take(SAMPLE).chain(others.take(limit)).unique().collect();
+
+    let earlier = handle.with(|state| state.progress);
+    let result = ask_all(handle, &questions, digits).await;
+    handle.with(|state| state.progress = earlier);
+    result?;
+    // A search of minutes would outlast the age up to which the list is used.
+    handle.with(|state| state.own.search = Search::Sample);
+    Ok(())
+}
+
+async fn ask_all(
+    handle: &Handle,
+    questions: &[Question<'_>],
+    digits: Digits,
+) -> Result<(), RunError> {
+    let (changes, parts) = (digits.count(), questions.len());
+    handle.with(|state| state.progress = RunProgress { changes, parts, ..RunProgress::default() });
+    for batch in questions.chunks(handle.with(|state| state.options.jobs)) {
+        let answers = handle.send_all(batch.iter().copied().map(has).collect()).await;
+        for (&question, answer) in batch.iter().zip(answers) {
+            reject_file(handle, question, answer).await?;
         }
+        handle.with(|state| state.progress.parts_done += batch.len());
     }
     Ok(())
+}
+
+fn has((base, group): Question<'_>) -> Request {
+    Request::Has { base, services: group.to_vec() }
+}
+
+/// Fails unless the answer, or a repeat, shows that all services of the question lack the file.
+async fn reject_file(
+    handle: &Handle,
+    question: Question<'_>,
+    mut answer: Answer,
+) -> Result<(), RunError> {
+    let (base, group) = question;
+    let mut retry = Retry::brief();
+    loop {
+        match holder(group, &answer) {
+            Ok(None) => return Ok(()),
+            Ok(Some(service)) => return Err(RunError::LostMapping { service, base }),
+            Err(_) if retry.again(handle).await => answer = handle.send(has(question)).await,
+            Err(reason) => return Err(unseen(&has(question), &reason)),
+        }
+    }
 }
 
 /// The bases that name the rdir services of the meta2 and rawx services. A namespace uses them even if

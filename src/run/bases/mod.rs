@@ -186,8 +186,9 @@ impl Run {
     /// preview. It ends without an error if most meta0 services have shown that they never had a
     /// mapping, none shows the opposite, and no meta1 service shows the file of a base.
     ///
-    /// It looks for files with at most 4,096 requests, each for one base on up to 16 services. So it
-    /// can miss them if few of many bases are in use.
+    /// It asks for every base, which takes minutes with 4 digits: [`Run::progress`] counts the requests as its
+    /// parts. A request names up to 16 services. If 65,536 requests can't ask all services for all bases,
+    /// the services take turns, and the search can miss the files of a few bases.
     ///
     /// Only then may you [link](crate::proxy::Request::Link) a first mapping: a meta0 that can't read its table
     /// lists no base too. The errors are [`RunError::DamagedMeta0`], [`RunError::StaleMeta0`],

@@ -34,6 +34,8 @@ pub(super) struct Bases {
     /// preview, any base may be.
     pub(super) abandoned: Option<Vec<Base>>,
     pub(super) without_files: EmptyBases,
+    /// The search for files, if meta0 lists no base.
+    pub(super) search: Search,
     /// What an audit has found so far.
     pub(super) audit: Audit,
 }
@@ -47,6 +49,16 @@ pub(super) enum EmptyBases {
     Pending,
     Unused,
     Destroyed,
+}
+
+/// How far the next search for files goes.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) enum Search {
+    /// Enough to name the cause of an empty list, or to repeat a search.
+    #[default]
+    Sample,
+    /// Before a first link, since a namespace can have a single base in use.
+    EveryBase,
 }
 
 /// What a run knows of the meta0 services.
@@ -122,6 +134,7 @@ impl Bases {
             is_confirmed: false,
             abandoned: None,
             without_files: EmptyBases::default(),
+            search: Search::default(),
             audit: Audit::default(),
         }
     }

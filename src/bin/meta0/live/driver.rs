@@ -43,23 +43,31 @@ impl Driver {
     /// Sends requests until the run has a preview or ends. Calls `watch` whenever it waits.
     pub(crate) fn until_event(&mut self, mut watch: impl FnMut(&mut Run)) -> Event {
         loop {
-            match self.run.next(self.start.elapsed()) {
-                Next::Send(call) => self.proxies.send(call),
-                Next::Wait(time) => {
-                    watch(&mut self.run);
-                    if let Some((call, answer)) = self.proxies.receive(time.min(TICK)) {
-                        self.run.answer(&call, answer);
-                    }
-                }
-                Next::Confirm(mut preview) => {
-                    if let Some(mark) = &mut preview.mark {
-                        mark.has_ended |= is_killed(mark);
-                    }
-                    return Event::Preview(*preview);
-                }
-                Next::Done(result) => return Event::End(result),
+            if let Some(event) = self.step(&mut watch) {
+                return event;
             }
         }
+    }
+
+    /// Does what the run asks for next.
+    pub(super) fn step(&mut self, watch: impl FnOnce(&mut Run)) -> Option<Event> {
+        match self.run.next(self.start.elapsed()) {
+            Next::Send(call) => self.proxies.send(call),
+            Next::Wait(time) => {
+                watch(&mut self.run);
+                if let Some((call, answer)) = self.proxies.receive(time.min(TICK)) {
+                    self.run.answer(&call, answer);
+                }
+            }
+            Next::Confirm(mut preview) => {
+                if let Some(mark) = &mut preview.mark {
+                    mark.has_ended |= is_killed(mark);
+                }
+                return Some(Event::Preview(*preview));
+            }
+            Next::Done(result) => return Some(Event::End(result)),
+        }
+        None
     }
 
     /// Continues after the preview, until the end, an interrupt or the time limit.

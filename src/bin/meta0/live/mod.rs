@@ -33,12 +33,17 @@ pub(crate) use self::stuck::{
 };
 pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;
+use crate::system::terminal;
 use crate::text::note::Note;
 use crate::text::words::escaped;
 
 /// The number of services that are asked at the same time whether they are up. Each that hangs
 /// takes 5 s.
 const PROBES: u16 = 32;
+
+/// The number of requests for files before a message says that a namespace has no mapping. An upload
+/// needs them all.
+const FILE_SAMPLE: usize = 4096;
 
 /// The maximum of a time in an option.
 const MAX_DURATION: Duration = Duration::from_secs(24 * 28 * 3600);
@@ -193,8 +198,13 @@ impl Namespace {
 
     /// The failure for a command that needs a mapping, if meta0 lists no base.
     pub(crate) fn without_mapping(&self) -> Failure {
-        if let Err(note) = self.check_empty_list() {
-            return Failure::of_note(note);
+        let mut driver = self.empty_list_driver();
+        while driver.run.progress().parts_done < FILE_SAMPLE {
+            match driver.step(|_| {}) {
+                Some(Event::End(Ok(_))) => break,
+                Some(Event::End(Err(error))) => return Failure::of_note(empty_list_note(&error)),
+                Some(Event::Preview(_)) | None => {}
+            }
         }
         Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name))).hint(
             "only if it has never had one: `meta0 bootstrap --upload` gives it a first mapping",
@@ -213,11 +223,18 @@ impl Namespace {
         }
     }
 
-    /// Fails unless meta0 lists no base because the namespace is new.
+    fn empty_list_driver(&self) -> Driver {
+        Driver::new(Run::check_empty_list(&self.options()), self, 8)
+    }
+
+    /// Fails unless meta0 lists no base because the namespace is new. Shows the progress.
     fn check_empty_list(&self) -> Result<(), Note> {
-        let mut driver = Driver::new(Run::check_empty_list(&self.options()), self, 8);
+        terminal::end_progress();
+        let mut bar = ProgressBar::new("base");
+        let mut driver = self.empty_list_driver();
         loop {
-            if let Event::End(result) = driver.until_event(|_| {}) {
+            let event = driver.until_event(|run| bar.show(run.progress(), || run.obstacle()));
+            if let Event::End(result) = event {
                 return result.map(drop).map_err(|error| empty_list_note(&error));
             }
         }
