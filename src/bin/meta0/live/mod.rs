@@ -1,6 +1,7 @@
 //! A running namespace: the arguments that name it, its input, and the upload of its first mapping.
 //! Nothing outside this folder uses the network.
 
+mod addresses;
 mod conf;
 mod driver;
 mod mark;

@@ -1,9 +1,8 @@
-//! Sends requests over HTTP. Nothing else in the program uses the network.
+//! Sends requests over HTTP. Nothing else in the program opens a connection.
 
-use std::collections::HashMap;
 use std::str::FromStr;
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, thread};
 
@@ -11,12 +10,11 @@ use meta0::PrefixMapping;
 use meta0::parts::JsonError;
 use meta0::proxy::{AdminRequest, Answer, Request};
 use meta0::run::Call;
-use ureq::config::Config;
-use ureq::http::uri::Authority;
 use ureq::http::{self, Response, Uri};
-use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
-use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
+use ureq::unversioned::transport::DefaultConnector;
 use ureq::{Agent, Body, Error};
+
+use super::addresses::Addresses;
 
 /// The maximum sizes in bytes of a mapping and of any other answer.
 const MAPPING_SIZE: u64 = 200_000_000;
@@ -78,7 +76,7 @@ type Answered = (Call, Answer);
 /// The proxies, and a thread for each request that is under way.
 pub(crate) struct Proxies {
     all: Arc<[Proxy]>,
-    agent: Agent,
+    client: Client,
     call_sender: Sender<Call>,
     /// The threads share this queue, and each takes a call when it is idle.
     call_receiver: Arc<Mutex<Receiver<Call>>>,
@@ -95,7 +93,7 @@ impl Proxies {
         let (answer_sender, answer_receiver) = mpsc::channel();
         Self {
             all: all.into(),
-            agent: agent(jobs + all.len(), timeout),
+            client: client(jobs + all.len(), timeout, Addresses::default()),
             call_sender,
             call_receiver: Arc::new(Mutex::new(call_receiver)),
             answer_sender,
@@ -122,12 +120,12 @@ impl Proxies {
 
     fn add_thread(&mut self) -> std::io::Result<()> {
         let proxies = Arc::clone(&self.all);
-        let agent = self.agent.clone();
+        let client = self.client.clone();
         let calls = Arc::clone(&self.call_receiver);
         let answers = self.answer_sender.clone();
         thread::Builder::new().spawn(move || {
             while let Some(call) = next_call(&calls) {
-                let answer = answer_call(&agent, &proxies, &call);
+                let answer = answer_call(&client, &proxies, &call);
                 // If the run has ended, the answer is not needed.
                 let _ = answers.send((call, answer));
             }
@@ -150,16 +148,23 @@ fn next_call(calls: &Mutex<Receiver<Call>>) -> Option<Call> {
 }
 
 /// Sends a call to its proxy, or to the rdir service that it names.
-fn answer_call(agent: &Agent, proxies: &[Proxy], call: &Call) -> Answer {
+fn answer_call(client: &Client, proxies: &[Proxy], call: &Call) -> Answer {
     let result = match call.rdir().map(str::parse) {
-        None => exchange(agent, &proxies[call.proxy()], call),
-        Some(Ok(rdir)) => exchange(agent, &rdir, call),
+        None => exchange(client, &proxies[call.proxy()], call),
+        Some(Ok(rdir)) => exchange(client, &rdir, call),
         Some(Err(_)) => return Answer::none("the conscience has no address for this ID"),
     };
     result.unwrap_or_else(Answer::none)
 }
 
-fn agent(connections: usize, timeout: Duration) -> Agent {
+/// The connections to proxies, and their addresses.
+#[derive(Clone)]
+struct Client {
+    agent: Agent,
+    addresses: Addresses,
+}
+
+fn client(connections: usize, timeout: Duration, addresses: Addresses) -> Client {
     let config = Agent::config_builder()
         // Neither the environment nor an answer may lead to another host.
         .proxy(None)
@@ -175,30 +180,8 @@ fn agent(connections: usize, timeout: Duration) -> Agent {
         use ureq::tls::{RootCerts, TlsConfig};
         config.tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
     };
-    Agent::with_parts(config.build(), DefaultConnector::new(), Addresses::default())
-}
-
-/// Resolves each host once. With a time-out, the resolver of `ureq` starts a thread for each request,
-/// and aborts the program if it gets none.
-#[derive(Debug, Default)]
-struct Addresses(Mutex<HashMap<Option<Authority>, ResolvedSocketAddrs>>);
-
-impl Resolver for Addresses {
-    fn resolve(
-        &self,
-        uri: &Uri,
-        config: &Config,
-        _: NextTimeout,
-    ) -> Result<ResolvedSocketAddrs, Error> {
-        let known = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let host = uri.authority().cloned();
-        if let Some(addresses) = known().get(&host) {
-            return Ok(addresses.clone());
-        }
-        let addresses = DefaultResolver::default().resolve(uri, config, NextTimeout::default())?;
-        known().insert(host, addresses.clone());
-        Ok(addresses)
-    }
+    let agent = Agent::with_parts(config.build(), DefaultConnector::new(), addresses.clone());
+    Client { agent, addresses }
 }
 
 impl Proxy {
@@ -209,8 +192,8 @@ impl Proxy {
         namespace: &str,
         timeout: Duration,
     ) -> Result<RawAnswer, Error> {
-        let agent = agent(0, timeout);
-        let mut response = self.send(&agent, request, &request.path(namespace), None)?;
+        let client = client(0, timeout, Addresses::default());
+        let mut response = self.send(&client, request, &request.path(namespace), None)?;
         let body = response.body_mut().with_config().limit(MAPPING_SIZE).read_to_vec()?;
         Ok(RawAnswer { status: response.status().as_u16(), body })
     }
@@ -218,7 +201,7 @@ impl Proxy {
     /// Sends a request. `limit` can shorten the time-out of the agent.
     fn send(
         &self,
-        agent: &Agent,
+        Client { agent, addresses }: &Client,
         request: &Request,
         path: &str,
         limit: Option<Duration>,
@@ -229,23 +212,29 @@ impl Proxy {
             // Otherwise the proxy closes each connection.
             .header("Connection", "Keep-Alive");
         let timeout = agent.config().timeouts().global.into_iter().chain(limit).min();
-        if request.method() == "GET" {
+        let result = if request.method() == "GET" {
             agent.run(agent.configure_request(head.body(())?).timeout_global(timeout).build())
         } else {
             let request = head.body(request.body().unwrap_or_default())?;
             agent.run(agent.configure_request(request).timeout_global(timeout).build())
-        }
+        };
+        result.inspect_err(|_| addresses.forget(self.host()))
+    }
+
+    /// `HOST:PORT`.
+    fn host(&self) -> &str {
+        self.0.split_once("://").map_or(&self.0, |(_, host)| host)
     }
 }
 
 /// Sends the request of a call, and reads its answer.
-fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
+fn exchange(client: &Client, proxy: &Proxy, call: &Call) -> Result<Answer, Error> {
     let is_local = matches!(
         call.request(),
         Request::Flush | Request::Config | Request::Admin(AdminRequest::ProxyFlushLowCache)
     );
     let limit = (is_local || call.rdir().is_some()).then_some(LOCAL_TIME);
-    let mut response = proxy.send(agent, call.request(), &call.path(), limit)?;
+    let mut response = proxy.send(client, call.request(), &call.path(), limit)?;
 
     let status = response.status();
     let body = response.body_mut().with_config();
@@ -266,7 +255,51 @@ fn exchange(agent: &Agent, proxy: &Proxy, call: &Call) -> Result<Answer, Error> 
 
 #[cfg(test)]
 mod tests {
-    use super::Proxy;
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::{SocketAddr, TcpListener};
+
+    use super::*;
+
+    /// Sends a request to the proxy `p1:1`.
+    fn ask(client: &Client) -> Result<u16, Error> {
+        let proxy: Proxy = "p1:1".parse().unwrap();
+        Ok(proxy.send(client, &Request::Config, "/", None)?.status().as_u16())
+    }
+
+    /// A server that gives this reply to a number of requests, and closes each connection.
+    fn server(reply: &'static str, requests: usize) -> SocketAddr {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        thread::spawn(move || {
+            for mut stream in listener.incoming().flatten().take(requests) {
+                BufReader::new(&stream).lines().find(|line| line.as_ref().unwrap().is_empty());
+                stream.write_all(reply.as_bytes()).unwrap();
+            }
+        });
+        address
+    }
+
+    #[test]
+    fn a_host_is_looked_up_again_only_after_a_failure() {
+        static ANSWERS: Mutex<Vec<SocketAddr>> = Mutex::new(Vec::new());
+        let working = server("HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n", 2);
+        *ANSWERS.lock().unwrap() = vec![working, server("", 1)];
+        let addresses = Addresses::new(|_| Ok(Vec::from_iter(ANSWERS.lock().unwrap().pop())));
+        let client = client(0, TIMEOUT, addresses);
+
+        assert_eq!([(); 3].map(|()| ask(&client).ok()), [None, Some(204), Some(204)]);
+    }
+
+    #[test]
+    fn a_lookup_that_hangs_ends_with_its_request() {
+        let addresses = Addresses::new(|_| {
+            loop {
+                thread::park();
+            }
+        });
+        let error = ask(&client(0, Duration::from_millis(200), addresses)).unwrap_err();
+        assert!(error.to_string().contains("lookup"), "{error}");
+    }
 
     #[test]
     fn a_proxy_is_a_host_and_a_port() {
