@@ -1,5 +1,6 @@
 //! The options of a run.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::mark::RunMark;
@@ -12,6 +13,7 @@ use crate::cluster::Topology;
 pub struct RunOptions {
     pub(super) namespace: String,
     pub(super) proxies: usize,
+    pub(super) proxy_addresses: Option<BTreeSet<String>>,
     pub(super) jobs: usize,
     pub(super) batch: usize,
     pub(super) patience: Duration,
@@ -35,6 +37,7 @@ impl RunOptions {
         Self {
             namespace: namespace.into(),
             proxies: 1,
+            proxy_addresses: None,
             jobs: 8,
             batch: 200,
             patience: DEFAULT_PATIENCE,
@@ -57,6 +60,15 @@ impl RunOptions {
     #[must_use]
     pub fn proxies(self, proxies: usize) -> Self {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
+    }
+
+    /// All addresses of these proxies, each as `IP:PORT`. A plan or a move of containers then ends with
+    /// [`RunError::UnnamedProxies`](crate::run::RunError::UnnamedProxies) if the conscience lists another
+    /// proxy as up.
+    #[must_use]
+    pub fn proxy_addresses(self, addresses: impl IntoIterator<Item: ToString>) -> Self {
+        let addresses = addresses.into_iter().map(|address| address.to_string()).collect();
+        Self { proxy_addresses: Some(addresses), ..self }
     }
 
     /// The maximum number of requests at the same time, besides one link, and four requests for each

@@ -128,6 +128,8 @@ pub(crate) struct Namespace {
     /// Whether the next copy arrives after the time-out of the proxy.
     pub(crate) delays_a_copy: bool,
     pub(crate) rdirs: Vec<Rdir>,
+    /// The proxies that the conscience lists, each with whether it is up. Without any, it lacks their type.
+    pub(crate) listed_proxies: Vec<(String, bool)>,
     pub(crate) defects: Defects,
     digits: Digits,
     hosts: Vec<Host>,
@@ -172,6 +174,7 @@ impl Namespace {
             events: Vec::new(),
             trace: None,
             rdirs: Vec::new(),
+            listed_proxies: Vec::new(),
             defects: Defects::default(),
             digits: mapping.digits(),
             hosts: Vec::new(),

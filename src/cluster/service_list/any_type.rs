@@ -2,7 +2,7 @@
 
 use serde_json::value::RawValue;
 
-use super::{Fields, ServiceList, ServiceListError, read_location, read_score_state};
+use super::{Fields, ServiceList, ServiceListError, read_location, read_score_state, read_up};
 use crate::cluster::{Location, MissingLocation, Service};
 
 impl ServiceList {
@@ -27,6 +27,7 @@ fn read_service_of_any_type(place: usize, entry: &RawValue) -> Result<Service, S
 
     let mut service = Service::new(address, location)
         .with_score(state.score.unwrap_or(Service::DEFAULT_SCORE))
+        .with_up(read_up(address, fields).unwrap_or(true))
         .with_put_locked(state.is_put_locked)
         .with_slots(fields.get(&["tag.slots"]).text());
     if let Some(id) = fields.get(&["tag.service_id"]).text() {

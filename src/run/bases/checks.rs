@@ -11,7 +11,7 @@ use crate::plan::course::Peers;
 use crate::proxy::{Answer, Cause, Request};
 use crate::run::engine::Retry;
 use crate::run::engine::checks::{
-    DIGITS_KEY, ServiceSettings, ask, check_services, read_proxy_settings,
+    DIGITS_KEY, ServiceSettings, ask, check_all_proxies_named, check_services, read_proxy_settings,
 };
 use crate::run::report::{Hindrance, Preview, RunError};
 
@@ -46,6 +46,7 @@ pub(super) async fn check(handle: &Handle, plan: &Plan) -> Result<CheckedPlan, R
     check_name(handle, plan)?;
     handle.with(|state| state.own.search = Search::EveryBase);
     let checked = check_proxies(handle).await?;
+    check_all_proxies_named(handle).await?;
     let mapping = handle.with(|state| state.own.mapping.clone());
     let services = services_of_plan(plan, &mapping);
     let (down, hanging) = check_services(handle, &services).await?;

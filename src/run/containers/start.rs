@@ -10,7 +10,7 @@ use super::state::{Handle, List};
 use crate::proxy::status::NO_SUCH_TYPE;
 use crate::proxy::{Answer, Index, Meta2Request, Request};
 use crate::run::engine::checks::{
-    ServiceSettings, ask, check_services, digits_in, read_proxy_settings,
+    ServiceSettings, ask, check_all_proxies_named, check_services, digits_in, read_proxy_settings,
 };
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunError};
@@ -47,6 +47,9 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
     let list = handle.with(|state| state.own.list.take());
     handle.with(|state| check_operation(operation, &state.options, list.as_ref()))?;
     check_proxies(handle).await?;
+    if operation.is_move() {
+        check_all_proxies_named(handle).await?;
+    }
     let mut workload = name_services(handle, operation).await?;
 
     let is_indexing = matches!(operation, Operation::Index { .. });

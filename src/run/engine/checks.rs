@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use super::deadline::Retry;
 use super::hanging::{info, note};
 use super::state::Handle;
-use crate::cluster::Digits;
+use crate::cluster::{Digits, Service};
 use crate::plan::course::Peers;
-use crate::proxy::status::{AVOIDED, is_hanging, is_silence};
-use crate::proxy::{AdminRequest, Answer, Cause, Request};
+use crate::proxy::status::{AVOIDED, NO_SUCH_TYPE, is_hanging, is_silence};
+use crate::proxy::{AdminRequest, Answer, Cause, Meta2Request, Request};
 use crate::run::report::{Hindrance, RunError};
 
 /// The setting that chooses how a service checks a file before it sends the file. 0 is no check.
@@ -152,6 +152,27 @@ pub(in crate::run) async fn read_proxy_settings<O: Send>(
     // Any proxy can get a read, so one older proxy decides for all.
     handle.with(|state| state.services.lack_local_reads |= !has_key);
     answer
+}
+
+/// Fails if the conscience lists a proxy as up whose address the options lack. The cache of a proxy never
+/// expires, so only a flush makes it find a database that has moved.
+pub(in crate::run) async fn check_all_proxies_named<O: Send>(
+    handle: &Handle<O>,
+) -> Result<(), RunError> {
+    let Some(named) = handle.with(|state| state.options.proxy_addresses.clone()) else {
+        return Ok(());
+    };
+    let request = Request::Meta2(Meta2Request::services("oioproxy"));
+    let listed = match ask(handle, 0, &request).await {
+        Answer::Services(listed) => listed,
+        // OpenIO works without proxies in its conscience.
+        Answer::Error { status: NO_SUCH_TYPE, .. } => return Ok(()),
+        answer => return Err(RunError::proxy(0, &request, &answer)),
+    };
+
+    let up = listed.into_iter().filter(Service::is_up).map(|proxy| proxy.address().to_owned());
+    let addresses = Vec::from_iter(&up.collect::<Peers>() - &named);
+    if addresses.is_empty() { Ok(()) } else { Err(RunError::UnnamedProxies { addresses }) }
 }
 
 /// The digits in the settings of a proxy.

@@ -165,6 +165,17 @@ pub enum RunError {
         /// These services, ascending.
         services: Vec<String>,
     },
+    /// The conscience lists proxies as up that the run would not flush. Their clients would get errors for
+    /// the databases that move.
+    #[error(
+        "the conscience lists {} that the run would not flush: {}",
+        if .addresses.len() == 1 { "a proxy" } else { "proxies" },
+        first_few(.addresses.iter().map(|address| Shown(address)), 4)
+    )]
+    UnnamedProxies {
+        /// Their addresses, ascending.
+        addresses: Vec<String>,
+    },
 }
 
 impl fmt::Debug for RunError {
@@ -200,6 +211,7 @@ impl fmt::Debug for RunError {
                 debug_struct!(f, ReceiverDigits { service, digits, namespace })
             }
             Self::ResolverCache { services } => debug_struct!(f, ResolverCache { services }),
+            Self::UnnamedProxies { addresses } => debug_struct!(f, UnnamedProxies { addresses }),
         }
     }
 }

@@ -402,3 +402,14 @@ fn the_file_of_an_earlier_container_is_kept_without_an_alarm() {
         assert_eq!(lab.server.namespace().holders(base(1)).len(), 4);
     }
 }
+
+#[test]
+fn a_move_does_not_start_beside_an_unnamed_proxy() {
+    let lab = Lab::new();
+    lab.server.namespace().listed_proxies = vec![("127.0.0.1:1".to_owned(), true)];
+
+    let error = complaint(&mut lab.meta2("move --from a:1"), 2);
+
+    assert!(error.contains("would not flush: 127.0.0.1:1"), "{error}");
+    assert_eq!(lab.server.requests("admin/copy"), 0);
+}

@@ -4,6 +4,7 @@
 mod daily;
 mod live;
 mod process;
+mod proxies;
 mod real;
 mod receivers;
 mod sites;

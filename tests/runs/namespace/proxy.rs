@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use meta0::Base;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::Namespace;
 use super::damage::Check;
@@ -138,6 +138,13 @@ impl Namespace {
         match request.parameter("type").as_deref() {
             Some("meta0") => return self.list_meta0s(),
             Some("meta1") => {}
+            Some("oioproxy") if !self.listed_proxies.is_empty() => {
+                let entry = |(address, is_up): &(String, bool)| json!({"addr": address, "score": u8::from(*is_up), "tags": {"tag.up": is_up}});
+                return Reply::new(
+                    200,
+                    json!(self.listed_proxies.iter().map(entry).collect_vec()).to_string(),
+                );
+            }
             _ => return Reply::error(404, 453, "Service type not managed"),
         }
         let mut text = String::from("[");

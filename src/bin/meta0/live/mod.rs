@@ -197,6 +197,11 @@ impl Namespace {
         RunOptions::new(&self.name).proxies(self.proxies.len())
     }
 
+    /// The addresses of the proxies, for a run that has to flush them all.
+    pub(crate) fn proxy_addresses(&self) -> impl Iterator<Item = String> {
+        self.proxies.iter().flat_map(|proxy| proxy.addresses(self.timeout))
+    }
+
     /// The failure for a command that needs a mapping, if meta0 lists no base.
     pub(crate) fn without_mapping(&self) -> Failure {
         let mut driver = self.empty_list_driver();

@@ -221,6 +221,13 @@ impl Proxy {
         result.inspect_err(|_| addresses.forget(self.host()))
     }
 
+    /// The addresses by which the conscience can list this proxy. If the lookup fails, so do requests.
+    pub(super) fn addresses(&self, timeout: Duration) -> Vec<String> {
+        let found =
+            Addresses::default().of(self.host(), timeout.min(CONNECT_TIME)).unwrap_or_default();
+        found.iter().map(ToString::to_string).collect()
+    }
+
     /// `HOST:PORT`.
     fn host(&self) -> &str {
         self.0.split_once("://").map_or(&self.0, |(_, host)| host)

@@ -10,7 +10,7 @@ use crate::cluster::topology::find_service;
 use crate::input::Placement;
 use crate::live::{Namespace, unix_time};
 use crate::text::note::Note;
-use crate::text::words::{agree, quoted_path};
+use crate::text::words::{agree, quoted_option, quoted_path};
 
 /// What to do about half-changed bases.
 pub(crate) const SETTLE: &str =
@@ -99,6 +99,19 @@ pub(crate) fn conf_note(namespace: &Namespace) -> Option<Note> {
     namespace
         .is_from_conf
         .then(|| Note::with_hint("proxies", text, "name every proxy with --proxy"))
+}
+
+/// How to go on if the conscience lists proxies that are not named.
+pub(crate) fn unnamed_hints(namespace: &Namespace, unnamed: &[String]) -> [String; 3] {
+    let named = namespace.proxies.iter().map(ToString::to_string);
+    let all: Vec<_> = named.chain(unnamed.iter().cloned()).collect();
+    [
+        format!("name every proxy, here or in the rules file: {}", quoted_option("--proxy", &all.join(","))),
+        "if a proxy is named by another of its addresses, name it by the listed one instead".to_owned(),
+        "if a proxy is down, repeat the command when `openio cluster list oioproxy` shows that. Or stop \
+         its conscience agent, and run `openio cluster deregister oioproxy ADDR`"
+            .to_owned(),
+    ]
 }
 
 /// A note for each proxy that has missed the last flush of a run.

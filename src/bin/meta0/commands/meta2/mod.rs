@@ -20,6 +20,7 @@ use crate::args::{FormatArgs, TargetArgs, up_to, whole};
 use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::{ALL_CONTAINERS, Containers};
+use crate::live::running::unnamed_hints;
 use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, YES, confirm, duration, unix_time};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
@@ -243,6 +244,7 @@ fn refusal(error: &RunError, run: &Maintenance, namespace: &Namespace) -> Failur
                             `--list all.txt`";
             note.hint(SERVICES).hint(use_list).hints(ALL_CONTAINERS.lines())
         }
+        RunError::UnnamedProxies { addresses } => note.hints(unnamed_hints(namespace, addresses)),
         RunError::InvalidOperation { .. } => note.hint(SERVICES),
         RunError::NoIndex { .. } => {
             let remedies = groups::index_hints(&run.index_faults());

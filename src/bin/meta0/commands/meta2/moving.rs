@@ -56,6 +56,7 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
     let uses_index = containers.is_none();
     let options = common
         .options(&namespace)
+        .proxy_addresses(namespace.proxy_addresses())
         .restore(*restore)
         .remove_kept(*remove_kept)
         .clients_stopped(*clients_stopped)

@@ -236,6 +236,7 @@ impl RunArgs {
     fn options(&self, namespace: &Namespace) -> RunOptions {
         let options = namespace
             .options()
+            .proxy_addresses(namespace.proxy_addresses())
             .jobs(self.jobs.into())
             .batch(self.batch)
             .patience(self.patience)

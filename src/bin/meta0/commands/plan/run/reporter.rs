@@ -13,7 +13,9 @@ use super::{COMMAND, RunArgs};
 use crate::args::Format;
 use crate::commands::plan::{CLOSED_RECEIVERS, NEW_PLAN};
 use crate::failure::Failure;
-use crate::live::running::{STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes};
+use crate::live::running::{
+    STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes, unnamed_hints,
+};
 use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
     Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes,
@@ -101,6 +103,9 @@ impl Reporter<'_> {
             )),
             RunError::ResolverCache { services } => {
                 nothing_changed(error).hints(self.cache_hints(services))
+            }
+            RunError::UnnamedProxies { addresses } => {
+                nothing_changed(error).hints(unnamed_hints(self.namespace, addresses))
             }
             _ if is_about_empty_list(error) => Failure::before_any_change(empty_list_note(error)),
             RunError::WaveOrder { wave } => {
