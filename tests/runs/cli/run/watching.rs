@@ -359,3 +359,22 @@ fn a_plugin_ends_before_nagios_kills_it() {
 
     assert!(output.stdout.starts_with(b"META0 UNKNOWN - no result within 50 s"), "{output:?}");
 }
+
+#[test]
+#[ignore = "takes a minute"]
+fn an_audit_that_is_too_long_for_a_plugin_says_how_far_it_is() {
+    let lab = Lab::new();
+    // No request is slow enough to count as hanging.
+    lab.server.before_request(|_, request| {
+        if request.route() == "admin/has" {
+            thread::sleep(Duration::from_secs(4));
+        }
+        Fate::Served
+    });
+    let mut audit = lab.live("audit --format nagios --jobs 1");
+
+    let output = audit.timeout(Duration::from_secs(60)).assert().code(3).get_output().clone();
+
+    let line = String::from_utf8(output.stdout).unwrap();
+    assert!(line.contains(" of 16 bases") && !line.contains("hang"), "{line}");
+}

@@ -1,18 +1,20 @@
 //! Reports for monitors: the lines of a Nagios plugin, and gauges for Prometheus.
 
 use std::fmt::Display;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use std::{process, thread};
 
 use anstream::adapter::strip_str;
 use clap::ValueEnum;
+use meta0::run::{Hindrance, Run, RunProgress};
 
 use crate::args::Format;
 use crate::failure::Failure;
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::hide_progress;
-use crate::text::words::{escaped, if_any};
+use crate::text::words::{escaped, grouped, if_any, plural};
 
 /// The time of a whole plugin. After 60 s, Nagios kills it, and reports CRITICAL.
 const PLUGIN_TIME: Duration = Duration::from_secs(50);
@@ -76,12 +78,31 @@ impl MonitorFormat {
     }
 }
 
+/// The progress of an audit, and what it waits for.
+static AUDIT_STATE: Mutex<Option<(RunProgress, Option<Hindrance>)>> = Mutex::new(None);
+
+/// Records how far an audit is, so that a plugin can say why it has no result in time.
+pub(crate) fn note_audit(run: &Run) {
+    let state = Some((run.progress(), run.obstacle()));
+    *AUDIT_STATE.lock().unwrap_or_else(PoisonError::into_inner) = state;
+}
+
+fn cause_of_delay(audit: Option<&(RunProgress, Option<Hindrance>)>) -> String {
+    match audit {
+        Some((_, Some(obstacle))) => obstacle.to_string(),
+        Some((progress, None)) if progress.parts_done > 0 => {
+            let seen = grouped(progress.parts_done);
+            format!("the audit has seen only {seen} of {}", plural(progress.parts, "base"))
+        }
+        _ => "a proxy or a service may hang".to_owned(),
+    }
+}
+
 fn end_plugin_in_time() {
     thread::sleep(PLUGIN_TIME);
-    let reason = format!(
-        "no result within {} s: a proxy or a service may hang. --timeout lifts this limit",
-        PLUGIN_TIME.as_secs()
-    );
+    let cause = cause_of_delay(AUDIT_STATE.lock().unwrap_or_else(PoisonError::into_inner).as_ref());
+    let seconds = PLUGIN_TIME.as_secs();
+    let reason = format!("no result within {seconds} s: {cause}. --timeout lifts this limit");
     _ = print_unknown(&reason);
     process::exit(UNKNOWN.into());
 }

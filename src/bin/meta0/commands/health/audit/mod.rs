@@ -12,7 +12,7 @@ use self::findings::{
     unseen_note, versions_note, worst_problem,
 };
 use crate::args::{Format, RuleArgs, order, up_to};
-use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
+use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus, note_audit};
 use crate::failure::Failure;
 use crate::live::running::{mark_note, proxy_notes};
 use crate::live::stale::{
@@ -404,7 +404,11 @@ fn metrics<'a>(json: &Json<'a>, verdict: Verdict) -> Metrics<'a> {
 fn read_state(driver: &mut Driver, namespace: &Namespace) -> Result<Preview, Failure> {
     terminal::end_progress();
     let mut bar = ProgressBar::new("base");
-    match driver.until_event(|run| bar.show(run.progress(), || run.obstacle())) {
+    let event = driver.until_event(|run| {
+        bar.show(run.progress(), || run.obstacle());
+        note_audit(run);
+    });
+    match event {
         Event::Preview(preview) => Ok(preview),
         Event::End(Err(error)) => Err(refusal(&error, namespace)),
         Event::End(Ok(_)) => Err(namespace.without_mapping()),
