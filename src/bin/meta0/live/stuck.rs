@@ -21,11 +21,17 @@ pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck datab
     copies that may have unique writes. The other files were replaced by those of their peers";
 
 /// How to copy the only file of a database, if the run can't probe it.
-pub(crate) const ONLY_FILE: [&str; 2] = [
+const ONLY_FILE: [&str; 2] = [
     "save a COPY of each such FILE, and run `sqlite3 COPY 'PRAGMA integrity_check'`. Repair a damaged \
      one as \"Damaged files\" of docs/recovery.md shows",
     "only if each file is ok, add --restore to the command",
 ];
+
+/// The hints for such databases before a run, which may have the option already.
+pub(crate) fn only_file_hints(has_restore: bool) -> impl Iterator<Item = &'static str> {
+    let [check, restore] = ONLY_FILE;
+    std::iter::once(check).chain((!has_restore).then_some(restore))
+}
 
 /// A count reads an index, so it also counts the rows on the damaged pages of a table. The table
 /// `admin` has properties of the run, in which whole files differ.
@@ -88,8 +94,8 @@ pub(crate) const GET_DATA_BACK: [&str; 6] = [
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
 
 /// Why old copies are kept.
-pub(crate) const WHY_KEPT: &str = "such a copy may have data that its database lacks, or be the last \
-    backup of a single replica. Up to OpenIO 7, no old copy can be compared";
+pub(crate) const WHY_KEPT: &str = "such a copy can't be compared with its database, may have data \
+    that the database lacks, or is the last backup of a single replica";
 
 /// The evidence that an old copy is newer than its master.
 pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
@@ -323,7 +329,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
             "stop the clients if you can: a request that meets the damage empties the database",
             ONLY_FILE[0],
             "if the file is ok, free space on the disks of its host. Then repeat the command",
-            "only if it is ok and fails again, add --restore --repaired, which copies without a probe",
+            "only if it is ok and fails again, repeat it with both --restore and --repaired, which copies without a probe",
         ],
         Hindrance::SingleReplica => &[
             ONLY_FILE[0],

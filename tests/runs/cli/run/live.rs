@@ -317,6 +317,10 @@ fn a_single_replica_on_openio_4_moves_only_with_a_confirmation() {
     let report = lab.report("--namespace NS --clients-stopped", 1);
     assert_eq!(report["stuck"][0]["reason"]["kind"], "unprobed");
 
+    let preview = |more| lab.stdout(&format!("plan run plan.json --dry-run {more}"), 0);
+    assert!(preview("--clients-stopped").contains("--restore"));
+    assert!(!preview("--clients-stopped --restore").contains("--restore"));
+
     lab.report("--namespace NS --clients-stopped --restore", 0);
     lab.assert_at(&with("0: b:1"));
 }

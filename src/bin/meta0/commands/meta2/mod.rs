@@ -21,7 +21,9 @@ use crate::failure::Failure;
 use crate::input::Input;
 use crate::input::containers::{ALL_CONTAINERS, Containers};
 use crate::live::running::unnamed_hints;
-use crate::live::{Driver, Namespace, ONLY_FILE, REPAIRED, YES, confirm, duration, unix_time};
+use crate::live::{
+    Driver, Namespace, REPAIRED, YES, confirm, duration, only_file_hints, unix_time,
+};
 use crate::output::{is_quiet, print_text};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
@@ -215,9 +217,11 @@ impl CommonArgs {
 }
 
 /// The notes that a person reads before the question.
-fn warnings(workload: &Workload) -> Vec<Note> {
+fn warnings(workload: &Workload, has_restore: bool) -> Vec<Note> {
     let note = |(risk, text)| match risk {
-        Risk::OnlyFile => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
+        Risk::OnlyFile => {
+            Note::new(Concern::LastCopies, text).hints(only_file_hints(has_restore)).warning()
+        }
         Risk::Source => {
             let service = quoted(workload.service.as_deref().unwrap_or_default());
             Note::with_hint(

@@ -71,7 +71,7 @@ pub(super) fn run(args: &MoveArgs) -> Result<Verdict, Failure> {
         return Err(Failure::new(text).hint("name another receiver, or leave --to out"));
     }
 
-    let mut risks = warnings(&workload);
+    let mut risks = warnings(&workload, *restore);
     risks.extend(conf_note(&namespace));
 
     if *remove_kept {

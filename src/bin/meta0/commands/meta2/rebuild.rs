@@ -47,7 +47,7 @@ pub(super) fn run(args: &RebuildArgs) -> Result<Verdict, Failure> {
     let checked = common.check(run, containers, &namespace)?;
 
     let workload = checked.workload.clone();
-    let risks = warnings(&workload);
+    let risks = warnings(&workload, false);
     let work = format!("{} to check", plural(workload.total, "container"));
     common.confirm(&work, None, &namespace, &risks)?;
 

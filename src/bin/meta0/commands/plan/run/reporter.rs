@@ -18,7 +18,7 @@ use crate::live::running::{
 };
 use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
-    Namespace, ONLY_FILE, Proxy, leftover_notes, newer_clause, rounded, stuck_notes,
+    Namespace, Proxy, leftover_notes, newer_clause, only_file_hints, rounded, stuck_notes,
 };
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
@@ -211,7 +211,9 @@ impl Reporter<'_> {
             Risk::Restored | Risk::StartingEmpty | Risk::Returning | Risk::Single => {
                 Note::new(Concern::LastCopies, text).warning()
             }
-            Risk::OnlyFile => Note::new(Concern::LastCopies, text).hints(ONLY_FILE).warning(),
+            Risk::OnlyFile => Note::new(Concern::LastCopies, text)
+                .hints(only_file_hints(self.args.restore))
+                .warning(),
             Risk::Foreign => Note::with_hint(risk.name(), text, NEW_PLAN),
             Risk::ClosedReceivers => Note::with_hint(risk.name(), text, CLOSED_RECEIVERS).warning(),
             Risk::Hanging => {
