@@ -9,6 +9,8 @@ use meta0::proxy::Request;
 use meta0::run::{Next, Run, RunError, RunOptions};
 use serde_json::{Value, json};
 
+use crate::depth;
+
 /// Checks a namespace with 4 digits and a single meta0 that looks new. `status` is the answer of a
 /// service about any file. Returns the objection, and the number of requests.
 fn check(services: usize, status: impl Fn(&str) -> Value) -> (Option<RunError>, usize) {
@@ -88,10 +90,11 @@ fn each_base_and_each_of_many_services_is_asked_with_a_bounded_number_of_request
         bases.borrow_mut().insert(path.split_once("cid=").unwrap().1[..4].to_owned());
         json!({"status": 431})
     };
-    // The last service is alone in its request.
-    let (objection, requests) = check_with(17, status, "");
+    // Each request of a larger cluster has 16 answers to parse.
+    let services = depth::pick(17, 1_000);
+    let (objection, requests) = check_with(services, status, "");
     assert_eq!((objection, bases.borrow().len()), (None, 65_536));
-    assert!(requests <= 65_536 + 2 * 2 + 17 + 12, "{requests}");
+    assert!(requests <= 65_536 + 2 * services.div_ceil(16) + services + 12, "{requests}");
 
     let of_last = |name: &str| if name == "s9:1" { json!({"status": 200}) } else { no_file() };
     let (objection, _) = check(1_000, of_last);

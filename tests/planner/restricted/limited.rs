@@ -142,27 +142,41 @@ fn no_load_gets_worse_if_no_base_needs_a_repair() {
     figures::coverage("judged", judged);
 }
 
-/// All 256 bases are invalid, and most repairs keep the loads only together with other repairs. A
-/// base in one rack gets a second rack first, which counts here like a repair.
-#[test]
-fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
+/// A cluster, a mapping whose 256 bases are all invalid, and a drain of at most this many moves.
+fn sliced(max_moves: usize) -> (Topology, PrefixMapping, Plan) {
     let topology = read_topology("services-12.conscience.json");
     let json = read_fixture("mapping-12-slices.digits2.json");
     let mapping = PrefixMapping::from_json(json, digits(2)).unwrap();
-    let options = rebalancing(rules(3, 3)).drain(["10.0.2.1:6111"]);
-    for max_moves in depth::pick(vec![240], vec![120, 240, 349]) {
-        let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
+    let options = rebalancing(rules(3, 3)).drain(["10.0.2.1:6111"]).max_moves(max_moves);
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    (topology, mapping, plan)
+}
+
+/// Most repairs keep the loads only together with other repairs.
+#[test]
+fn a_limit_repairs_half_of_the_proven_maximum_in_a_sliced_mapping() {
+    for max_moves in depth::pick(vec![240], vec![240, 349]) {
+        let (.., plan) = sliced(max_moves);
         let budget = reported_budget(&plan);
         let repaired = 256 - budget.to_mend;
         let maximum = 256 - budget.least_to_mend;
-        let after = mapping.apply(&plan).unwrap();
-        let is_freed = |&base: &Base| {
-            let is_confined = |mapping| domains::is_confined(mapping, &topology, base, Level::Rack);
-            is_confined(&mapping) && !is_confined(&after)
-        };
-        let freed = digits(2).bases().filter(is_freed).count();
-        assert!(2 * repaired.max(freed) >= maximum, "{freed} freed, {budget:?}");
+        assert!(2 * repaired >= maximum, "{budget:?}");
     }
+}
+
+/// A second rack comes before a complete repair.
+#[test]
+fn a_small_limit_frees_bases_from_one_rack_and_repairs_none() {
+    let (topology, before, plan) = sliced(120);
+    let after = before.apply(&plan).unwrap();
+    let count_confined = |mapping| {
+        let is_confined =
+            |&base: &Base| domains::is_confined(mapping, &topology, base, Level::Rack);
+        digits(2).bases().filter(is_confined).count()
+    };
+
+    assert_eq!(count_confined(&before) - count_confined(&after), 120);
+    assert_eq!(reported_budget(&plan).to_mend, 256);
 }
 
 /// One host for each letter of `sites`. The letter is the site of the host.
