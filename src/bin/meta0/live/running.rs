@@ -107,9 +107,10 @@ pub(crate) fn unnamed_hints(namespace: &Namespace, unnamed: &[String]) -> [Strin
     let all: Vec<_> = named.chain(unnamed.iter().cloned()).collect();
     [
         format!("name every proxy, here or in the rules file: {}", quoted_option("--proxy", &all.join(","))),
-        "if a proxy is named by another of its addresses, name it by the listed one instead".to_owned(),
-        "if a proxy is down, repeat the command when `openio cluster list oioproxy` shows that. Or stop \
-         its conscience agent, and run `openio cluster deregister oioproxy ADDR`"
+        "if you have named a proxy by another address, use the listed one, on a machine that reaches it"
+            .to_owned(),
+        "if a proxy is dead or hangs, kill it. Repeat the command when `openio cluster list oioproxy` \
+         lists it as down, which can take minutes"
             .to_owned(),
     ]
 }

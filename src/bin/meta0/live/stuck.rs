@@ -94,8 +94,8 @@ pub(crate) const GET_DATA_BACK: [&str; 6] = [
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
 
 /// Why old copies are kept.
-pub(crate) const WHY_KEPT: &str = "such a copy can't be compared with its database, may have data \
-    that the database lacks, or is the last backup of a single replica";
+pub(crate) const WHY_KEPT: &str =
+    "such a copy may have data that its database lacks, or be the last backup of a single replica";
 
 /// The evidence that an old copy is newer than its master.
 pub(crate) fn newer_text(database: impl Display, newer: &NewerTable) -> String {
