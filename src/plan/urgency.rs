@@ -63,9 +63,8 @@ impl Plan {
             let places = topology.locate(names).into_iter();
             places.map(|place| by_place.get(place.index()).copied().unwrap_or(u64::MAX)).collect()
         };
-        let (old, new) = (packed(mapping.boxed_names()), packed(&self.names));
-        let distance =
-            |differences: u64| SPREAD - (differences.leading_zeros() / u16::BITS).to_le_bytes()[0];
+        let old = packed(mapping.boxed_names());
+        let new = packed(&self.names);
 
         // The distance of a base is that between its first replica and the farthest one.
         let first = |row: &[MappingIndex]| row.first().map(|name| old[name.index()]);
@@ -81,7 +80,8 @@ impl Plan {
                 && let Some((first, to)) = first(mapping.row(base)).zip(new.get(change.to.index()))
                 && distance(first ^ to) > bases[base]
             {
-                *apart = std::mem::replace(&mut bases[base], distance(first ^ to));
+                *apart = bases[base];
+                bases[base] = distance(first ^ to);
             }
         }
         with_later_ones(distances, SPREAD, changes, bases.len())
@@ -132,6 +132,13 @@ impl Plan {
 
         with_later_ones(urgencies, Urgency::NONE, changes, counts.len())
     }
+}
+
+/// The distance between services whose [packed domains](Topology::packed_domains) differ in these bits.
+#[expect(clippy::cast_possible_truncation, reason = "there are four levels")]
+const fn distance(differences: u64) -> u8 {
+    let shared_levels = differences.leading_zeros() / u16::BITS;
+    SPREAD - shared_levels as u8
 }
 
 /// Makes each change as urgent as the later ones of its base, which have to wait for it.

@@ -54,8 +54,9 @@ async fn ask_all(
     questions: &[Question<'_>],
     digits: Digits,
 ) -> Result<(), RunError> {
-    let (changes, parts) = (digits.count(), questions.len());
-    handle.with(|state| state.progress = RunProgress { changes, parts, ..RunProgress::default() });
+    let start =
+        RunProgress { changes: digits.count(), parts: questions.len(), ..RunProgress::default() };
+    handle.with(|state| state.progress = start);
     for batch in questions.chunks(handle.with(|state| state.options.jobs)) {
         let answers = handle.send_all(batch.iter().copied().map(has).collect()).await;
         for (&question, answer) in batch.iter().zip(answers) {

@@ -47,7 +47,8 @@ impl Addresses {
 
         // The system has no lookup with a time-out.
         let (sender, receiver) = mpsc::channel();
-        let (lookup, name) = (self.lookup, host.to_owned());
+        let lookup = self.lookup;
+        let name = host.to_owned();
         thread::Builder::new().spawn(move || sender.send(lookup(&name)).ok())?;
         let Ok(result) = receiver.recv_timeout(time) else {
             return Err(io::Error::other("the lookup of the host name timed out"));

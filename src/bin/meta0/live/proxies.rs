@@ -221,7 +221,8 @@ impl Proxy {
         result.inspect_err(|_| addresses.forget(self.host()))
     }
 
-    /// The addresses by which the conscience can list this proxy. If the lookup fails, so do requests.
+    /// The addresses by which the conscience can list this proxy. A failed lookup gives none, so a run
+    /// takes the proxy for unnamed, and doesn't start.
     pub(super) fn addresses(&self, timeout: Duration) -> Vec<String> {
         let found =
             Addresses::default().of(self.host(), timeout.min(CONNECT_TIME)).unwrap_or_default();

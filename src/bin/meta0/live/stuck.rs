@@ -28,9 +28,9 @@ const ONLY_FILE: [&str; 2] = [
 ];
 
 /// The hints for such databases before a run, which may have the option already.
-pub(crate) fn only_file_hints(has_restore: bool) -> impl Iterator<Item = &'static str> {
+pub(crate) fn only_file_hints(has_restore: bool) -> Vec<&'static str> {
     let [check, restore] = ONLY_FILE;
-    std::iter::once(check).chain((!has_restore).then_some(restore))
+    if has_restore { vec![check] } else { vec![check, restore] }
 }
 
 /// A count reads an index, so it also counts the rows on the damaged pages of a table. The table
