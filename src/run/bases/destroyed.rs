@@ -6,9 +6,9 @@
 use super::state::{EmptyBases, Handle};
 use crate::cluster::Base;
 use crate::plan::course::has_quorum;
-use crate::proxy::{Answer, DatabaseId, Request, version_in};
+use crate::proxy::{DatabaseId, version_in};
 use crate::run::database::Fact;
-use crate::run::job::Replicas;
+use crate::run::job::{Files, Replicas};
 use crate::run::report::Hindrance;
 use crate::run::times::RETRY_PAUSES;
 
@@ -48,41 +48,13 @@ pub(super) async fn refuse_destroyed(handle: &Handle) -> Result<(), Hindrance> {
     }
 }
 
-/// Reads evenly spaced bases, until they show that all bases are in use, or that some need not be.
+/// A plan has not seen all bases, so the sample also tells how many are empty.
 async fn judge_empty(handle: &Handle) -> Result<EmptyBases, Hindrance> {
-    let digits = handle.with(|state| state.own.mapping.digits());
-    let mut full = 0;
-    let mut empty = 0;
-    let mut result = Ok(EmptyBases::Unused);
-    for base in digits.bases().step_by(digits.count().div_ceil(MAX_SAMPLE)) {
-        match version_in_use(handle, base).await {
-            Ok(Some(version)) if is_implausible(1, digits.count(), version) => full += 1,
-            Ok(Some(_)) => return Ok(EmptyBases::Unused),
-            Ok(None) => empty += 1,
-            Err(failure) => result = Err(failure),
-        }
-        if full == MIN_SAMPLE {
-            return Ok(EmptyBases::Destroyed);
-        }
-        if empty == MIN_SAMPLE {
-            return Ok(EmptyBases::Unused);
-        }
-    }
-    result
-}
-
-/// The version of a base, if most of its services have a file. A read of any other base could create
-/// files, or wait for an election in vain.
-async fn version_in_use(handle: &Handle, base: Base) -> Result<Option<u64>, Hindrance> {
-    let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Base(base) };
-    let row = handle.with(|state| state.row(base));
-    let held = replicas.files(&row).await?.held;
-    match held.first() {
-        Some(service) if has_quorum(&row, |peer| held.contains(peer)) => {
-            Ok(replicas.system(service).await?.get(VERSION_KEY).and_then(|text| version_in(text)))
-        }
-        _ => Ok(None),
-    }
+    let all: Vec<_> = handle.with(|state| state.own.mapping.digits().bases().collect());
+    let Sample { versions, empty } = Sample::read(handle, &all).await?;
+    let bases = if empty == 0 { all.len() } else { empty + versions.len() };
+    let are_destroyed = exceeds_chance(empty.max(1), bases, versions);
+    Ok(if are_destroyed { EmptyBases::Destroyed } else { EmptyBases::Unused })
 }
 
 /// Whether `empty` bases without a file are too many to be merely unused. `whole` are the bases
@@ -91,34 +63,52 @@ pub(super) async fn are_destroyed(handle: &Handle, empty: usize, whole: &[Base])
     if empty == 0 || whole.len() < MIN_SAMPLE {
         return Fact::Known(false);
     }
-    let answers = handle.send_all(sample_requests(handle, whole)).await;
-    let versions: Vec<u64> = answers.iter().filter_map(version_of).collect();
-    if versions.len() < MIN_SAMPLE && answers.iter().any(is_failure) {
-        return Fact::Unknown;
+    match Sample::read(handle, whole).await {
+        Ok(sample) => Fact::Known(exceeds_chance(empty, empty + whole.len(), sample.versions)),
+        Err(_) => Fact::Unknown,
     }
-    Fact::Known(exceeds_chance(empty, empty + whole.len(), versions))
 }
 
-/// The requests for the versions of evenly spaced bases.
-fn sample_requests(handle: &Handle, bases: &[Base]) -> Vec<Request> {
-    let spacing = bases.len().div_ceil(MAX_SAMPLE);
-    let mut requests = Vec::new();
-    for &base in bases.iter().step_by(spacing) {
-        let mut row = handle.with(|state| state.row(base));
-        if let Some(service) = row.pop_first() {
-            requests.push(Request::Properties { base, service });
+/// What evenly spaced bases have shown.
+#[derive(Default)]
+struct Sample {
+    /// Those of the bases in use.
+    versions: Vec<u64>,
+    /// The number of bases without a file.
+    empty: usize,
+}
+
+impl Sample {
+    /// Fails if it has too few versions, and failed requests can be the reason.
+    async fn read(handle: &Handle, bases: &[Base]) -> Result<Self, Hindrance> {
+        let mut sample = Self::default();
+        let mut failures = Vec::new();
+        for &base in bases.iter().step_by(bases.len().div_ceil(MAX_SAMPLE)) {
+            failures.extend(sample.add(handle, base).await.err());
         }
+        let lacking = MIN_SAMPLE.saturating_sub(sample.versions.len());
+        if (1..=failures.len()).contains(&lacking) {
+            return Err(failures.swap_remove(0));
+        }
+        Ok(sample)
     }
-    requests
-}
 
-fn version_of(answer: &Answer) -> Option<u64> {
-    let Answer::Properties(system) = answer else { return None };
-    version_in(system.get(VERSION_KEY)?)
-}
-
-fn is_failure(answer: &Answer) -> bool {
-    !answer.is_from_proxy() || answer.error().is_some_and(|status| status >= 500)
+    /// Reads the version of a base only if most of its services have a file. A read of any other base
+    /// could create files, or wait for an election in vain.
+    async fn add(&mut self, handle: &Handle, base: Base) -> Result<(), Hindrance> {
+        let replicas = Replicas { handle: handle.copy(), id: DatabaseId::Base(base) };
+        let row = handle.with(|state| state.row(base));
+        let Files { up, held } = replicas.files(&row).await?;
+        match held.first() {
+            Some(service) if has_quorum(&row, |peer| held.contains(peer)) => {
+                let system = replicas.system(service).await?;
+                self.versions.extend(system.get(VERSION_KEY).and_then(|text| version_in(text)));
+            }
+            None if has_quorum(&row, |peer| up.contains(peer)) => self.empty += 1,
+            _ => {}
+        }
+        Ok(())
+    }
 }
 
 /// Whether chance can't explain that `empty` of all `bases` have never had a container.

@@ -1,5 +1,6 @@
 //! A base that has lost all its files gets no empty ones, which would hide the loss from an audit.
 
+use itertools::iproduct;
 use meta0::Base;
 use meta0::run::{Audit, Run, RunOptions, RunReport};
 
@@ -11,12 +12,17 @@ use crate::namespace::{Release, Set, Settings};
 /// The plan moves the bases `A` and `B`. The others have this number of containers each, and `A` has
 /// no file.
 fn beside(containers: usize, release: Release) -> (Player, Base) {
+    among(16, containers, release)
+}
+
+/// The same, if only the last `used` bases have containers.
+fn among(used: usize, containers: usize, release: Release) -> (Player, Base) {
     let before = mapping(1, "");
     let plan = before.diff(&mapping(1, "A: b c d | B: b c d"), None).unwrap();
     let settings = Settings { release, has_short_links: true, ..Settings::default() };
     let mut player = player(&before, plan, settings);
     let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
-    for other in before.digits().bases().filter(|other| *other != base) {
+    for other in before.digits().bases().skip(16 - used).filter(|other| *other != base) {
         (0..containers).for_each(|_| namespace.write(0, other).unwrap());
     }
     for service in ["a:1", "b:1", "c:1"] {
@@ -72,4 +78,20 @@ fn a_plan_moves_an_unused_base_if_the_others_have_few_containers() {
 
         assert!(run(&mut player, &options()).unwrap().is_complete(), "{containers}");
     }
+}
+
+#[test]
+fn a_plan_refuses_it_exactly_if_the_audit_calls_it_destroyed() {
+    let mut verdicts = [0, 0];
+    for (used, containers) in iproduct!([5, 7, 10, 16], [3, 9, 20, 110]) {
+        let (mut player, base) = among(used, containers, Release::Master);
+        let is_destroyed = repair(&mut player, &options()).0.destroyed.contains(&base);
+
+        let report = run(&mut player, &options()).unwrap();
+
+        let is_refused = report.stuck.iter().any(|stuck| stuck.base == base);
+        assert_eq!(is_refused, is_destroyed, "{used} bases with {containers} containers");
+        verdicts[usize::from(is_refused)] += 1;
+    }
+    assert!(!verdicts.contains(&0), "{verdicts:?}");
 }
