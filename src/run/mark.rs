@@ -5,9 +5,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::times::MARK_LIFETIME;
+use crate::mapping::hash_of_name;
 use crate::util::Shown;
 
-/// The property of meta0 that has the mark, as JSON.
+/// The start of the properties of meta0 that have a mark, as JSON. Release 0.11.0 has stored its mark
+/// under this key itself.
 pub(super) const KEY: &str = "sys.meta0.run";
 
 /// Says that a plan is running on a namespace, or was interrupted. Prints as its plan and machine.
@@ -57,6 +59,13 @@ impl RunMark {
     #[must_use]
     pub const fn is_running(&self, now: u64) -> bool {
         !self.has_ended && self.time.abs_diff(now) <= MARK_LIFETIME.as_secs()
+    }
+
+    /// The property for the marks of this plan. No other run stores one there.
+    pub(super) fn key(&self) -> String {
+        let fingerprint = self.fingerprint.as_deref().unwrap_or_default();
+        let hash = hash_of_name(&[&self.plan, &self.machine, fingerprint].join("\0"));
+        format!("{KEY}.{hash:016x}")
     }
 
     /// Whether both are marks of one plan on one machine. The fingerprints count if both marks have one.

@@ -80,10 +80,6 @@ pub(super) const MARK_LIFETIME: Duration = Duration::from_secs(5 * 60);
 /// The time after which a run renews its mark. Several renewals can fail before the mark expires.
 pub(super) const MARK_RENEWAL: Duration = Duration::from_secs(60);
 
-/// The time after which a run reads its first mark again. A run that has missed this mark stores its
-/// own within three requests.
-pub(super) const MARK_PAUSE: Duration = Duration::from_millis(500);
-
 // The pace.
 
 /// The pause between two attempts doubles from the first of these to the second. An election ends

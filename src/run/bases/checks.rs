@@ -140,7 +140,13 @@ pub(super) async fn check_meta0(handle: &Handle) -> CheckedMeta0 {
     }
 
     let mut preview = handle.with(|state| Preview {
-        mark: state.own.meta0.mark.clone(),
+        mark: state
+            .own
+            .meta0
+            .marks
+            .values()
+            .max_by_key(|mark| (!mark.has_ended, mark.time))
+            .cloned(),
         down_meta0: state.own.meta0.down.iter().cloned().collect(),
         ..Preview::default()
     });

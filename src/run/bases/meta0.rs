@@ -166,18 +166,11 @@ pub(super) async fn store(handle: &Handle, properties: Properties) -> Result<(),
     }
 }
 
-/// Records the mark that the master of meta0 has, if it answers.
-pub(super) async fn read_mark(handle: &Handle) {
-    if let Ok(master) = find_master(handle).await {
-        read_master(handle, master).await;
-    }
-}
-
-/// Reads the properties of the master, and records its mark. No run may overwrite that of another.
+/// Reads the properties of the master, and records its marks.
 async fn read_master(handle: &Handle, master: Database) -> Option<Properties> {
     let answer = handle.send(AdminRequest::GetProperties(master).into()).await;
     let Answer::DatabaseProperties { system, .. } = answer else { return None };
-    handle.with(|state| state.own.meta0.mark = mark_in(&system, state.options.killed.as_ref()));
+    handle.with(|state| state.own.meta0.marks = marks_in(&system, state.options.killed.as_ref()));
     Some(system)
 }
 
@@ -317,28 +310,30 @@ fn note_masterless_and_peers(handle: &Handle, by_service: &BTreeMap<String, Prop
     });
 }
 
-/// Records the mark of a run and the damage of bases, as the meta0 with the newest properties has them.
+/// Records the marks of runs and the damage of bases, as the meta0 with the newest properties has them.
 fn note_marks(handle: &Handle, by_service: &BTreeMap<String, Properties>) {
     let newest =
         by_service.values().max_by_key(|properties| version_of(properties, PROPERTIES_VERSION_KEY));
     handle.with(|state| {
         let Some(properties) = newest else {
-            state.own.meta0.mark = None;
+            state.own.meta0.marks.clear();
             return;
         };
         state.own.meta0.damage = damage_in(properties, state.own.mapping.digits());
-        state.own.meta0.mark = mark_in(properties, state.options.killed.as_ref());
+        state.own.meta0.marks = marks_in(properties, state.options.killed.as_ref());
     });
 }
 
-/// The mark of a run. It counts as ended if the caller has confirmed that its run was `killed`.
-fn mark_in(properties: &Properties, killed: Option<&RunMark>) -> Option<RunMark> {
-    let text = properties.get(mark::KEY)?;
-    let mut mark: RunMark = serde_json::from_str(text).ok()?;
-    if killed == Some(&mark) {
-        mark.has_ended = true;
+/// The marks of runs. One counts as ended if the caller has confirmed that its run was `killed`.
+fn marks_in(properties: &Properties, killed: Option<&RunMark>) -> BTreeMap<String, RunMark> {
+    let mut marks = BTreeMap::new();
+    for (key, text) in properties.iter().filter(|(key, _)| key.starts_with(mark::KEY)) {
+        if let Ok(mut mark) = serde_json::from_str::<RunMark>(text) {
+            mark.has_ended |= killed == Some(&mark);
+            marks.insert(key.clone(), mark);
+        }
     }
-    Some(mark)
+    marks
 }
 
 fn damage_in(properties: &Properties, digits: Digits) -> BTreeMap<Base, Damage> {
@@ -446,13 +441,18 @@ mod tests {
     fn the_properties_of_released_versions_are_read() {
         let properties = [
             ("sys.meta0.run", r#"{"plan":"p","machine":"m","time":9,"has_ended":false}"#),
+            (
+                "sys.meta0.run.0123456789abcdef",
+                r#"{"plan":"q","machine":"m","time":8,"has_ended":false}"#,
+            ),
             ("sys.meta0.damage.1000", r#"{"checking":"a:1"}"#),
             ("sys.meta0.damage.2000", r#"{"suspected":"b:1"}"#),
             ("sys.meta0.damage.3000", r#"{"emptied":"c:1"}"#),
         ];
         let properties =
             properties.into_iter().map(|(key, text)| (key.into(), text.into())).collect();
-        assert_eq!(mark_in(&properties, None), Some(RunMark::new("p", "m", 9)));
+        let marks = [RunMark::new("p", "m", 9), RunMark::new("q", "m", 8)];
+        assert!(marks_in(&properties, None).into_values().eq(marks));
         let damage = [
             Damage::Checking("a:1".into()),
             Damage::Suspected("b:1".into()),

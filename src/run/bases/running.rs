@@ -1,12 +1,17 @@
-//! Stores, renews and removes the mark of a run. It is advice: no decision about data depends on it,
-//! so a run goes on if meta0 fails to store it.
+//! Stores, renews and removes the mark of a run.
+//!
+//! Each run stores its mark under a key of its own, and then reads all marks from the master of meta0.
+//! Of two runs, the one that stores later sees the other, however long their requests take. If both see
+//! each other, neither begins.
+
+use std::collections::BTreeMap;
 
 use super::meta0;
 use super::state::Handle;
-use crate::run::engine::Retry;
-use crate::run::mark::{KEY, RunMark};
+use crate::run::engine::{Retry, persist};
+use crate::run::mark::RunMark;
 use crate::run::report::{Hindrance, RunError, RunReport};
-use crate::run::times::{MARK_PAUSE, MARK_RENEWAL};
+use crate::run::times::MARK_RENEWAL;
 
 /// What the mark in meta0 has shown of earlier runs of this plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,37 +26,50 @@ fn own_mark(handle: &Handle) -> Option<RunMark> {
     Some(RunMark { time: mark.time.saturating_add(handle.now().as_secs()), ..mark })
 }
 
-/// The mark that meta0 has shown last.
-fn shown_mark(handle: &Handle) -> Option<RunMark> {
-    handle.with(|state| state.own.meta0.mark.clone())
+/// The marks that meta0 has shown last, by property.
+fn shown_marks(handle: &Handle) -> BTreeMap<String, RunMark> {
+    handle.with(|state| state.own.meta0.marks.clone())
 }
 
 /// Fails if meta0 has shown the mark of another run that is under way.
 pub(super) fn check(handle: &Handle) -> Result<(), RunError> {
     let Some(own) = own_mark(handle) else { return Ok(()) };
-    let Some(mark) = shown_mark(handle) else { return Ok(()) };
-    if mark.is_running(own.time) && !mark.is_same_plan(&own) {
-        return Err(RunError::Running { mark });
+    let is_rival = |mark: &RunMark| mark.is_running(own.time) && !mark.is_same_plan(&own);
+    match shown_marks(handle).into_values().find(is_rival) {
+        Some(mark) => Err(RunError::Running { mark }),
+        None => Ok(()),
     }
-    Ok(())
 }
 
-/// Stores the mark, unless another run has begun since the checks. Of two runs that begin together, the
-/// one that stores its mark last goes on.
-pub(super) async fn begin(handle: &Handle) -> Result<EarlierRun, RunError> {
-    let Some(own) = own_mark(handle) else { return Ok(EarlierRun::NoTrace) };
-    // The comparison reads the mark again.
-    _ = meta0::compare(handle).await;
-    check(handle)?;
-    let earlier = match shown_mark(handle) {
-        Some(mark) if mark.is_same_plan(&own) => EarlierRun::Interrupted,
-        _ => EarlierRun::NoTrace,
-    };
-    renew(handle).await;
-    handle.sleep(MARK_PAUSE).await;
-    meta0::read_mark(handle).await;
-    check(handle)?;
-    Ok(earlier)
+/// Stores the mark, and fails if another run has begun since the checks. If that is unknown, the run gives
+/// up, and the result is `None`.
+pub(super) async fn begin(handle: &Handle) -> Result<Option<EarlierRun>, RunError> {
+    let Some(own) = own_mark(handle) else { return Ok(Some(EarlierRun::NoTrace)) };
+    let is_interrupted = shown_marks(handle).values().any(|mark| mark.is_same_plan(&own));
+    let earlier = if is_interrupted { EarlierRun::Interrupted } else { EarlierRun::NoTrace };
+
+    let is_stored = persist(handle, || meta0::store(handle, property(&own, Some(&own)))).await;
+    let is_alone = check(handle);
+    if is_stored.is_err() || is_alone.is_err() {
+        let ended = RunMark { has_ended: true, ..own.clone() };
+        _ = meta0::store(handle, property(&own, is_interrupted.then_some(&ended))).await;
+    }
+    is_alone?;
+    if let Err(failure) = is_stored {
+        let reason = format!("its mark was not stored in meta0: {failure}");
+        handle.lock(|exchange, state| state.give_up(reason, exchange.now));
+        return Ok(None);
+    }
+
+    let renewal = handle.now().saturating_add(MARK_RENEWAL);
+    handle.with(|state| state.own.meta0.renew_mark_at = renewal);
+    // The other marks are those of runs that have ended. If they stay, the next run removes them.
+    let others = shown_marks(handle).into_keys().filter(|key| *key != own.key());
+    let removals: BTreeMap<_, _> = others.map(|key| (key, String::new())).collect();
+    if !removals.is_empty() {
+        _ = store(handle, removals).await;
+    }
+    Ok(Some(earlier))
 }
 
 /// Stores the mark again, if that is due and the run has not given up on meta0.
@@ -62,20 +80,16 @@ pub(super) async fn renew(handle: &Handle) {
     }
     let Some(own) = own_mark(handle) else { return };
     handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(MARK_RENEWAL));
-    _ = store(handle, Some(own)).await;
+    _ = store(handle, property(&own, Some(&own))).await;
 }
 
 /// Removes the mark, or changes it to say that the run was interrupted.
 pub(super) async fn end(handle: &Handle, report: &mut RunReport, earlier: EarlierRun) {
     let Some(own) = own_mark(handle) else { return };
-    let mark = if may_leave_half_changed(handle, report, earlier) {
-        Some(RunMark { has_ended: true, ..own })
-    } else {
-        None
-    };
-    if let Err(failure) = store(handle, mark).await
+    let ended = RunMark { has_ended: true, ..own.clone() };
+    let mark = may_leave_half_changed(handle, report, earlier).then_some(&ended);
+    if let Err(failure) = store(handle, property(&own, mark)).await
         && report.is_complete()
-        && shown_mark(handle).is_some()
     {
         report.failure = Some(format!("its mark stays in meta0: {failure}"));
     }
@@ -90,16 +104,14 @@ fn may_leave_half_changed(handle: &Handle, report: &RunReport, earlier: EarlierR
     earlier == EarlierRun::Interrupted && !has_seen_all
 }
 
-/// Stores a mark, or removes the mark if there is none to store.
-async fn store(handle: &Handle, mark: Option<RunMark>) -> Result<(), Hindrance> {
-    let text = mark.and_then(|mark| serde_json::to_string(&mark).ok()).unwrap_or_default();
-    let attempt = || async {
-        // Another run may have begun while this one could not renew its mark.
-        if check(handle).is_err() {
-            return Ok(());
-        }
-        meta0::store(handle, [(KEY.to_owned(), text.clone())].into()).await
-    };
+/// The property of the run that has the mark `own`. Without a `mark` to store, it is removed.
+fn property(own: &RunMark, mark: Option<&RunMark>) -> BTreeMap<String, String> {
+    let text = mark.and_then(|mark| serde_json::to_string(mark).ok());
+    [(own.key(), text.unwrap_or_default())].into()
+}
+
+async fn store(handle: &Handle, properties: BTreeMap<String, String>) -> Result<(), Hindrance> {
+    let attempt = || meta0::store(handle, properties.clone());
     if !handle.with(|state| state.own.meta0.is_known) {
         // Each attempt can take 20 s, and meta0 has had its time.
         return attempt().await;

@@ -81,8 +81,8 @@ pub(super) struct Meta0 {
     /// Whether each meta0 service has dropped its cached list for a link, and has not been stale
     /// since.
     pub(super) is_renewed: bool,
-    /// The mark that meta0 has shown last.
-    pub(super) mark: Option<RunMark>,
+    /// The marks that meta0 has shown last, by property.
+    pub(super) marks: BTreeMap<String, RunMark>,
     /// The time to renew the mark of this run.
     pub(super) renew_mark_at: Duration,
     /// What meta0 records of damaged files.

@@ -482,10 +482,10 @@ fn a_receiver_that_a_late_link_has_taken_out_of_its_row_is_not_blamed_for_its_pr
             "Stale"}, {"is_only_resized": true, "past": "Written"}], "batch": 2, "digits": 1,
             "faults": {"split_slaves": 10, "writes_between_peers": 10}, "has_defaults": true,
             "jobs": 2, "legs": [{"incidents":
-            [["compare meta0, compare meta0, compare meta0, compare meta0, compare meta0",
-            {"PushLost": 1}], ["compare meta0", {"Freeze": [3, 62]}], ["record in meta0",
+            [["settings, elect meta0",
+            {"PushLost": 1}], ["same", {"Freeze": [3, 62]}], ["record in meta0",
             "RequestLost"], ["record in meta0", "LateLink"], ["compare meta0", "RequestLost"],
-            ["compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0",
+            ["compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0, compare meta0",
             "RestartMeta0"],
             ["show, show, show, show, show, show, show, show, show, show, show, show, show, show, show",
             {"Down": 5}], ["has, has, has, has, has, has", "Stop"]], "pause": 85, "scope":

@@ -2,17 +2,19 @@
 
 use std::time::Duration;
 
-use meta0::run::{Next, Run, RunError, RunMark, RunOptions};
+use meta0::Plan;
+use meta0::proxy::Answer;
+use meta0::run::{Call, Next, Run, RunError, RunMark, RunOptions, RunReport};
 
 use super::containers;
 use super::defect::Defect;
 use super::draining::Runs;
 use super::examples::{mapping, moving, options};
-use super::moment::Moment;
+use super::moment::{Moment, name_of};
 use super::schedule::Incident;
 use super::stage::{ADDRESSES, Stage};
 use crate::depth;
-use crate::namespace::{Request, Settings};
+use crate::namespace::{Namespace, Request, Settings};
 
 /// The number of time-outs for which a run waits if meta0 has no master. Two of them belong to its checks.
 fn waits(options: RunOptions, incidents: &[(Moment, Incident)]) -> u64 {
@@ -64,40 +66,79 @@ fn a_stop_after_a_receiver_has_failed_does_not_hide_its_copy_of_a_container() {
     }
 }
 
-#[test]
-fn of_two_runs_that_begin_together_only_one_goes_on() {
-    // The other run has seen no mark. It stores its own after this many further turns.
-    for delay in 0..3 {
-        let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
-        let mut run = Run::new(&plan, &options().mark(RunMark::new("own", "here", 1000)));
-        let (mut rival, mut turns) = (None, 0);
-        let result = loop {
-            match run.next(namespace.now()) {
+/// A run whose requests a test delivers one by one.
+struct Stepped {
+    run: Run,
+    result: Option<Result<RunReport, RunError>>,
+    /// A request that is on its way.
+    held: Option<Call>,
+    has_linked: bool,
+}
+
+impl Stepped {
+    fn new(plan: &Plan, name: &str) -> Self {
+        let run = Run::new(plan, &options().mark(RunMark::new(name, "here", 1000)));
+        Self { run, result: None, held: None, has_linked: false }
+    }
+
+    /// Delivers requests, until the run ends or `holds` keeps one back.
+    fn go(&mut self, namespace: &mut Namespace, mut holds: impl FnMut(&Call) -> bool) {
+        while self.result.is_none() {
+            match self.held.take().map_or_else(|| self.run.next(namespace.now()), Next::Send) {
+                Next::Send(call) if holds(&call) => return self.held = Some(call),
                 Next::Send(call) => {
                     let (path, body) = (call.path(), call.body().unwrap_or_default());
                     let request =
                         Request { proxy: 0, method: call.method(), path: &path, body: &body };
                     let reply = namespace.request(request);
-                    run.answer(&call, call.request().answer(reply.http, reply.body.as_bytes()));
-                    if rival.is_none() && body.contains("sys.meta0.run") {
-                        rival = Some((path, body.replace("own", "other")));
-                    }
+                    self.has_linked |= name_of(&call) == "link";
+                    self.run
+                        .answer(&call, call.request().answer(reply.http, reply.body.as_bytes()));
                 }
                 Next::Wait(time) => namespace.pass(time),
                 Next::Confirm(_) => {}
-                Next::Done(result) => break result,
+                Next::Done(result) => self.result = Some(result),
             }
-            if let Some((path, body)) = &rival {
-                if turns == delay {
-                    namespace.request(Request { proxy: 0, method: "POST", path, body });
-                }
-                turns += 1;
-            }
-        };
-        assert!(
-            matches!(&result, Err(RunError::Running { mark }) if mark.plan == "other"),
-            "{result:?}"
-        );
-        assert_eq!(namespace.mapping(), mapping(2, ""));
+        }
     }
+}
+
+fn is_store(call: &Call) -> bool {
+    name_of(call) == "record in meta0"
+}
+
+#[test]
+fn a_run_does_not_go_on_beside_one_that_has_overtaken_the_store_of_its_mark() {
+    let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
+    let [mut slow, mut quick] = ["slow", "quick"].map(|name| Stepped::new(&plan, name));
+    slow.go(&mut namespace, is_store);
+    quick.go(&mut namespace, |call| name_of(call) == "copy");
+
+    slow.go(&mut namespace, |_| false);
+    quick.go(&mut namespace, |_| false);
+
+    assert!(matches!(slow.result, Some(Err(RunError::Running { mark })) if mark.plan == "quick"));
+    assert!(!slow.has_linked && quick.result.unwrap().unwrap().is_complete());
+    let mut next = Stepped::new(&plan, "next");
+    next.go(&mut namespace, |_| false);
+    assert!(next.result.unwrap().is_ok());
+}
+
+#[test]
+fn a_run_that_cannot_read_the_marks_after_storing_its_own_changes_nothing() {
+    let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
+    let mut blind = Stepped::new(&plan, "blind");
+    let mut has_stored = false;
+    while blind.result.is_none() {
+        blind.go(&mut namespace, |call| {
+            // Only the read that follows a store fails.
+            std::mem::replace(&mut has_stored, is_store(call)) && name_of(call) == "compare meta0"
+        });
+        if let Some(call) = blind.held.take() {
+            blind.run.answer(&call, Answer::none("lost"));
+        }
+    }
+
+    assert!(blind.result.unwrap().unwrap().failure.unwrap().contains("mark"));
+    assert_eq!(namespace.mapping(), mapping(2, ""));
 }

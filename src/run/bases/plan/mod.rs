@@ -45,7 +45,9 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     }
     drop(plan);
 
-    let earlier = running::begin(handle).await?;
+    let Some(earlier) = running::begin(handle).await? else {
+        return Ok(batches::give_up(handle, &agenda).await);
+    };
     let mut report = batches::carry_out(handle, &agenda).await;
     running::end(handle, &mut report, earlier).await;
     Ok(report)
