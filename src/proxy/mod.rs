@@ -43,9 +43,6 @@ pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 /// `SERVICE=TIME` for each peer: the latest entry of its election log before that copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
-/// The properties that have the number of all pages of a file, and of its free ones.
-pub(crate) const PAGES_KEY: &str = "stats.page_count";
-pub(crate) const FREE_PAGES_KEY: &str = "stats.freelist_count";
 /// The property of a container that has the time of its creation.
 pub(crate) const CREATED_KEY: &str = "sys.m2.ctime";
 

@@ -163,9 +163,7 @@ impl RunOptions {
     /// database is stuck, and stays as it is.
     ///
     /// A base [without a quorum](crate::run::Preview::restored) is then restored from a replica that may lack
-    /// the latest writes. And a single replica is copied even if OpenIO has no probe for its file, as up to
-    /// version 7. The copy of a damaged file then empties the database. Together with [`Self::repaired`],
-    /// no file is probed.
+    /// the latest writes. And a single replica is copied, which empties its database if the file is damaged.
     #[must_use]
     pub fn restore(self, restore: bool) -> Self {
         Self { restore, ..self }

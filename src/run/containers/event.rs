@@ -53,7 +53,7 @@ pub struct Workload {
     /// Those of them that report errors of their disks, each with its message.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
-    /// Whether the first container of a move has a single replica, and OpenIO can't probe it. Such
+    /// Whether the first container of a move has a single replica. Such
     /// containers move only with [`RunOptions::restore`](crate::run::RunOptions::restore).
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_file: bool,
@@ -80,7 +80,7 @@ impl Workload {
         let receiver = few_names(self.receiver.as_slice());
         let mut warnings = Vec::new();
         if self.only_file {
-            let text = "containers have a single replica, whose file can't be probed. If it is \
+            let text = "containers have a single replica, whose file a run can't check. If it is \
                 damaged, its copy empties the container";
             warnings.push((Risk::OnlyFile, text.to_owned()));
         }

@@ -84,8 +84,7 @@ pub(super) async fn start(handle: &Handle, operation: &mut Operation) -> Result<
         && let Some(first) = first
         && let Ok(Some(found)) = reference::find(handle, &first).await
     {
-        let has_probe = handle.with(|state| state.services.has_local_reads());
-        workload.only_file = found.known.links.len() == 1 && !has_probe;
+        workload.only_file = found.known.links.len() == 1;
     }
     Ok(Checked { source, workload })
 }

@@ -104,8 +104,6 @@ pub(in crate::run) struct Content {
     pub(in crate::run) writes: u64,
     /// Whether it takes no writes of clients.
     pub(in crate::run) is_frozen: bool,
-    /// Whether it shows its size, and so the result of a vacuum.
-    pub(in crate::run) shows_pages: bool,
 }
 
 /// The version of a copy, compared with that of the master.

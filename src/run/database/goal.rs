@@ -32,8 +32,6 @@ pub(in crate::run) struct Goal<'a> {
     /// Whether a removal can crash a service that has a resolver cache, as it does in meta1.
     pub(in crate::run) fears_caches: bool,
     pub(in crate::run) restore: bool,
-    /// Whether the operator has checked the files, and has declared them whole.
-    pub(in crate::run) repaired: bool,
     pub(in crate::run) remove_kept: bool,
     pub(in crate::run) clients_stopped: bool,
 }

@@ -1,7 +1,7 @@
 //! Sends the requests of an action, and remembers what no look shows.
 
 use super::directory::Directory;
-use super::replicas::{Properties, Replicas};
+use super::replicas::Replicas;
 use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
@@ -9,9 +9,6 @@ use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveF
 use crate::run::database::{Action, Copied, Memory, Raise, Succession, only};
 use crate::run::engine::Retry;
 use crate::run::report::{Damage, Hindrance};
-
-/// The length of a property that fills several pages of a file.
-const PROBE_BYTES: usize = 20_000;
 
 /// `up` are the services that answered in the look behind the action.
 pub(super) async fn act(
@@ -25,9 +22,6 @@ pub(super) async fn act(
         Action::StorePeers(permit) => store_peers(replicas, memory, permit).await?,
         Action::Link(permit) => link(directory, memory, permit).await?,
         Action::Copy(permit) => {
-            if permit.needs_probe() {
-                probe(replicas, permit.sender(), permit.receiver()).await?;
-            }
             if permit.is_single() {
                 record(directory, memory, Some(Damage::Checking(permit.sender().clone()))).await?;
             }
@@ -273,46 +267,15 @@ async fn remove(
     Err(Hindrance::Refused { service, message: "admin/remove: the file is still there".to_owned() })
 }
 
-/// Compacts the file of a service. Returns its properties before and after that.
-async fn vacuum(
-    replicas: &Replicas<impl Send + 'static>,
-    service: &str,
-) -> Result<[Properties; 2], Hindrance> {
-    let before = replicas.properties(service).await?;
-    let request = replicas.request(|base| Request::Vacuum { base, service: service.to_owned() });
-    match replicas.handle.send(request.clone()).await {
-        Answer::Done | Answer::Peers(_) => Ok([before, replicas.properties(service).await?]),
-        answer => Err(Hindrance::failed(&request, answer)),
-    }
-}
-
-/// Fails unless a vacuum can read the whole file of a single replica. One that fails renames nothing,
-/// and gives the same answer. So the probe frees some pages, and sees whether the file shrinks.
-async fn probe(
-    replicas: &Replicas<impl Send + 'static>,
-    service: &str,
-    receiver: &str,
-) -> Result<(), Hindrance> {
-    announce(replicas, format!("{receiver},{}", "-".repeat(PROBE_BYTES))).await?;
-    announce(replicas, receiver.to_owned()).await?;
-    match vacuum(replicas, service).await?.map(|properties| properties.pages) {
-        [Some(before), Some(after)] if after.all < before.all => Ok(()),
-        [Some(before), Some(after)] if before.free > 0 && after.free >= before.free => {
-            Err(Hindrance::FailedProbe { service: service.to_owned() })
-        }
-        // Clients can fill the free pages.
-        _ => Err(Hindrance::Failed {
-            message: format!(
-                "admin/vacuum did not shrink the file on {service}, which may be damaged"
-            ),
-        }),
-    }
-}
-
-/// Fails unless the version of the master rises.
+/// Compacts the file of the master. Fails unless its version rises.
 async fn raise(replicas: &Replicas<impl Send + 'static>, master: String) -> Result<(), Hindrance> {
-    let [before, after] = vacuum(replicas, &master).await?;
-    if before.has_all_of(&after) {
+    let before = replicas.properties(&master).await?;
+    let request = replicas.request(|base| Request::Vacuum { base, service: master.clone() });
+    let answer = replicas.handle.send(request.clone()).await;
+    if !matches!(answer, Answer::Done | Answer::Peers(_)) {
+        return Err(Hindrance::failed(&request, answer));
+    }
+    if before.has_all_of(&replicas.properties(&master).await?) {
         let message = format!("admin/vacuum did not raise the version on {master}");
         return Err(Hindrance::Failed { message });
     }

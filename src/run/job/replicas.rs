@@ -6,8 +6,8 @@ use crate::cluster::Base;
 use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{
-    Answer, CREATED_KEY, Cause, DatabaseId, FREE_PAGES_KEY, History, KEPT_KEY, PAGES_KEY,
-    PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request, names_in, version_in,
+    Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
+    Request, names_in, version_in,
 };
 use crate::run::database::only;
 use crate::run::engine::{Handle, hanging};
@@ -59,19 +59,10 @@ pub(in crate::run) struct Properties {
     pub(super) log_times: BTreeMap<String, u64>,
     /// Whether it takes no writes of clients. A deletion begins by freezing the container.
     pub(in crate::run) is_frozen: bool,
-    /// Only OpenIO after 7 shows them.
-    pub(in crate::run) pages: Option<Pages>,
     /// The time at which the container was created. A base and an empty file have none.
     created: Option<String>,
     /// The number of writes to each table.
     versions: BTreeMap<String, u64>,
-}
-
-/// The size of a file.
-#[derive(Debug, Clone, Copy)]
-pub(in crate::run) struct Pages {
-    pub(super) all: u64,
-    pub(super) free: u64,
 }
 
 impl Properties {
@@ -85,8 +76,6 @@ impl Properties {
             return None;
         }
         let names = |key| system.get(key).map_or_else(Peers::new, |text| names_in(text).collect());
-        let number = |key| system.get(key)?.parse().ok();
-        let pages = number(PAGES_KEY).zip(number(FREE_PAGES_KEY));
         let log_time = |entry: String| {
             let (service, time) = entry.rsplit_once('=')?;
             Some((service.to_owned(), time.parse().ok()?))
@@ -97,7 +86,6 @@ impl Properties {
             kept: names(KEPT_KEY),
             receiver: system.get(RECEIVER_KEY).and_then(|text| names_in(text).next()),
             log_times: names(RECEIVER_KEY).into_iter().filter_map(log_time).collect(),
-            pages: pages.map(|(all, free)| Pages { all, free }),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
             created: system.get(CREATED_KEY).cloned(),
             versions,

@@ -301,7 +301,6 @@ impl<D: Directory> Job<D> {
                 is_lazy: D::IS_LAZY,
                 fears_caches: matches!(self.directory.replicas().id, DatabaseId::Base(_)),
                 restore: state.options.restore,
-                repaired: state.options.repaired,
                 remove_kept: state.options.remove_kept,
                 clients_stopped: state.options.clients_stopped,
             }

@@ -73,14 +73,9 @@ pub enum Hindrance {
     /// The base has a single replica, and OpenIO can't move it safely while clients write: see
     /// [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     SingleReplica,
-    /// The database has a single replica, whose file OpenIO can't probe. A copy empties such a database
+    /// The database has a single replica, whose file a run can't check. A copy empties such a database
     /// if the file is damaged: see [`RunOptions::restore`](crate::run::RunOptions::restore).
     Unprobed {
-        /// The service of the file.
-        service: String,
-    },
-    /// A vacuum has failed on the file of a single replica, so its copy could empty the database.
-    FailedProbe {
         /// The service of the file.
         service: String,
     },
@@ -220,12 +215,7 @@ impl fmt::Display for Hindrance {
             ),
             Self::Unprobed { service } => write!(
                 f,
-                "this version of OpenIO can't probe the only file on {}, and its copy destroys a damaged one",
-                Shown(service)
-            ),
-            Self::FailedProbe { service } => write!(
-                f,
-                "the only file on {} is damaged, or there is no room for its vacuum",
+                "the only file is on {}, and its copy would destroy it if it is damaged",
                 Shown(service)
             ),
             Self::Refused { service, message } => {

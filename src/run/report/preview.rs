@@ -31,7 +31,7 @@ pub struct Preview {
     /// The services among [`down`](Self::down) that report errors of their disks, each with its message.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub failing: BTreeMap<String, String>,
-    /// The bases whose only file that is up can't be probed. If its copy finds damage, OpenIO renames the
+    /// The bases whose only file that is up has to be copied. If its copy finds damage, OpenIO renames the
     /// file, and the base is empty. They change only with [`RunOptions::restore`](crate::run::RunOptions::restore).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub only_file: Vec<Base>,

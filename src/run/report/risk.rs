@@ -15,7 +15,7 @@ pub enum Risk {
     Returning,
     /// A single replica moves on OpenIO 4.
     Single,
-    /// The only file of a database can't be probed.
+    /// The only file of a database has to be copied, which destroys it if it is damaged.
     OnlyFile,
     /// Bases can't change with the services that are up.
     Blocked,

@@ -24,7 +24,7 @@ const STALE_META0: &str = "meta0 is out of date, and the run updates it first";
 
 const CLOSED_RECEIVERS: &str = "replicas go to services that are drained, held or locked";
 
-const ONLY_FILE: &str = "only one file is up, and it can't be probed. If it is damaged, its copy \
+const ONLY_FILE: &str = "only one file is up, and a run can't check it. If it is damaged, its copy \
     empties the base";
 
 impl Preview {

@@ -187,7 +187,9 @@ fn a_single_replica_gets_its_last_peers_only_after_all_proxies_have_forgotten_th
     stage.namespace.write(0, container).unwrap();
     stage.namespace.fill_indexes(&[container]);
     let mut player = Player::new(stage, 0);
-    assert_eq!(outcomes(&mut player, moving("a:1", Some("b:1"))), [moved("b:1")]);
+    let operation = Operation::Move { from: "a:1".into(), to: Some("b:1".into()) };
+    let run = Maintenance::new(operation, &options().restore(true), 0);
+    assert_eq!(outcomes(&mut player, run), [moved("b:1")]);
     let link = player.routes.iter().rposition(|it| it == "reference/force").unwrap();
     let between = player.routes[link..].iter().take_while(|it| *it != "admin/set_properties");
     assert_eq!(between.filter(|it| *it == "cache/flush/low").count(), 2);

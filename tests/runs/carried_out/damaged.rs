@@ -64,7 +64,7 @@ struct Case {
 /// The limits that the manual states. In each, no order of requests is safe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Excuse {
-    /// The only file that is up has no probe, and fails the check of its copy. The operator has added
+    /// The only file that is up fails the check of its copy. The operator has added
     /// `--restore` without looking at the file.
     OnlyFile,
     /// All files fail the quick check, and OpenIO checks each while it replaces the first.
@@ -244,10 +244,9 @@ impl Case {
         spared: &Writes,
     ) -> Verdict<Excuse> {
         let is_doomed = before.iter().all(|damage| *damage == Some(Visible));
-        let has_probe = self.peers.len() == 1 && self.release == Release::Master;
         let is_warned = self.is_container || !told.all("only_file").is_empty();
         let excuse = match before {
-            [_] if is_doomed && self.restores && is_warned && !has_probe => Excuse::OnlyFile,
+            [_] if is_doomed && self.restores && is_warned => Excuse::OnlyFile,
             [_, _, ..] if is_doomed && (self.writes > 0 || !self.release.has_check_types()) => {
                 Excuse::AllFiles
             }
@@ -379,30 +378,30 @@ fn problem_of(case: &Case, player: &mut Player, options: &RunOptions) -> Option<
     kind
 }
 
+/// Even a write can make OpenIO rename a damaged file.
 #[test]
-fn a_single_replica_is_copied_only_after_its_probe_or_on_request() {
-    for (is_container, restores) in iproduct!([false, true], [false, true]) {
-        let problem = |release, damage| {
-            let case = Case { release, is_container, ..Case::new(SINGLE, &[Up(damage)], 0) };
-            problem_of(&case, &mut case.set_up().unwrap().0, &options().restore(restores))
-        };
-        assert_eq!(problem(Release::Master, None), None);
-        assert_eq!(problem(Release::Master, Some(Visible)).unwrap(), "failed_probe");
-        assert_eq!(problem(Release::Master, Some(Hidden)).unwrap(), "failed_probe");
-        assert_eq!(problem(Release::V6, None).as_deref(), (!restores).then_some("unprobed"));
+fn the_file_of_a_single_replica_is_changed_only_on_request() {
+    let releases = [Release::Master, Release::V6];
+    let damages = [None, Some(Visible), Some(Hidden)];
+    for (release, is_container, damage) in iproduct!(releases, [false, true], damages) {
+        let case = Case { release, is_container, ..Case::new(SINGLE, &[Up(damage)], 0) };
+        let (mut player, _) = case.set_up().unwrap();
+        let base = player.stage.subjects[0].base;
+        let before = player.stage.namespace.file(base, 0).cloned();
+
+        assert_eq!(problem_of(&case, &mut player, &options()).unwrap(), "unprobed", "{case:?}");
+        assert_eq!(player.stage.namespace.file(base, 0), before.as_ref(), "{case:?}");
+        assert!(!player.routes.iter().any(|route| route == "admin/vacuum"), "{case:?}");
     }
 }
 
 #[test]
-fn a_single_replica_leaves_a_full_volume_only_without_its_probe() {
+fn a_single_replica_leaves_a_full_volume_on_request() {
     let case = Case::new(SINGLE, &[Up(None)], 0);
     let (mut player, _) = case.set_up().unwrap();
     player.stage.namespace.defects.full.insert(0);
 
-    for options in [options(), options().repaired(true), options().restore(true)] {
-        assert_eq!(problem_of(&case, &mut player, &options).unwrap(), "failed_probe");
-    }
-    assert_eq!(problem_of(&case, &mut player, &options().repaired(true).restore(true)), None);
+    assert_eq!(problem_of(&case, &mut player, &options().restore(true)), None);
 }
 
 #[test]

@@ -84,7 +84,7 @@ impl Defect {
             Self::HungDisk(service) => (service, &["disk_hangs"]),
             Self::ReadOnlyVolume(service) => (service, &["disk_fails"]),
             Self::Immutable(service) => (service, &["refused"]),
-            Self::FullVolume(service) => (service, &["refused", "behind", "failed_probe"]),
+            Self::FullVolume(service) => (service, &["refused", "behind"]),
             Self::OrphanNode(service) => (service, &["no_master"]),
             Self::LostLeaves(service) => (service, &["failed"]),
             Self::DeadProxy(service) => (service, &["own_proxy"]),

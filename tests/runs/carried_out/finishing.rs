@@ -281,7 +281,7 @@ fn a_damaged_old_file_of_the_receiver_is_not_blamed_on_the_sender() {
         let file = namespace.file(base, 0).unwrap().clone();
         namespace.restore_files(base, Set::of(3), &file);
         namespace.damage_file(base, 3, Damage::Header);
-        let report = complete(&mut player, options().remove_kept(true), false);
+        let report = complete(&mut player, options().remove_kept(true).restore(true), false);
         assert_eq!(report.renamed.keys().collect::<Vec<_>>(), ["d:1"], "{old}");
     }
 }
@@ -294,7 +294,7 @@ fn a_single_replica_moves_although_no_copy_ends_in_time() {
         let faults = Faults { slow_copies: 100, late_copies: 100, ..Faults::default() };
         let mut player = player(&before, plan, Settings { faults, ..Settings::default() });
         assert_eq!(
-            complete(&mut player, options().remove_kept(true), false).old_copies,
+            complete(&mut player, options().remove_kept(true).restore(true), false).old_copies,
             [],
             "{row}"
         );
@@ -307,6 +307,7 @@ fn an_old_copy_outlasts_a_single_replica_that_was_created_anew() {
     let fresh =
         || player(&before, before.diff(&mapping(1, "A: d"), None).unwrap(), Settings::default());
     let mut player = fresh();
+    let options = || options().restore(true);
     run(&mut player, &options()).unwrap();
     let removal = player.routes.iter().rposition(|route| route == "admin/remove").unwrap();
     let mut player = fresh();

@@ -59,8 +59,7 @@ impl Operator<'_> {
         let needs_stop = self.schedule.release == Release::V4_8 && self.schedule.replicas <= 2;
         self.stop_clients(needs_stop);
         // The preview asks for this.
-        self.player.watch.may_restore |=
-            self.schedule.release < Release::Master && self.schedule.replicas == 1;
+        self.player.watch.may_restore |= self.schedule.replicas == 1;
         let first = &self.schedule.legs[0];
         let repeat = Leg { scope: first.scope, ..Leg::default() };
 

@@ -29,8 +29,6 @@ pub(crate) struct File {
     /// shows them.
     pub(crate) missed: [Writes; 3],
     pub(crate) damage: Option<Damage>,
-    /// The pages that a long property has taken. Only a vacuum returns them.
-    pub(super) extra_pages: u16,
 }
 
 impl File {
@@ -44,13 +42,7 @@ impl File {
         branch: 0,
         missed: [Writes::NONE; 3],
         damage: None,
-        extra_pages: 0,
     };
-
-    /// The pages that its properties fill.
-    pub(super) fn property_pages(&self) -> u16 {
-        self.keys.iter().map(|(_, value)| u16::try_from(value.len() / 4096).unwrap()).sum()
-    }
 
     /// Whether a table has a higher version in the other file. This can hold both ways.
     pub(super) fn is_behind(&self, other: &Self) -> bool {

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use serde_json::Value;
 
 use super::Namespace;
-use super::damage::{Check, Damage};
+use super::damage::Check;
 use super::election::Role;
 use super::history::Fact;
 use super::message::Reply;
@@ -89,11 +89,6 @@ impl Namespace {
                 predecessors.take_while(|writes| (file.writes.clone() & writes).is_empty()).count();
             write!(system, r#""sys.m2.init":"1","sys.m2.ctime":"{created}","#).unwrap();
         }
-        if self.settings.release == Release::Master {
-            let (pages, free) = (24 + file.extra_pages, file.extra_pages - file.property_pages());
-            write!(system, r#""stats.page_count":"{pages}","stats.freelist_count":"{free}","#)
-                .unwrap();
-        }
         let (user, admin, users) = (user.join(","), file.admin, file.users);
         Said::done(format!(
             "{{\"properties\":{{{user}}},\"system\":{{{system}\"sys.type\":\"meta1\",\
@@ -164,14 +159,9 @@ impl Namespace {
                 Role::Unmanaged => return Said::status(431, "Base not managed"),
                 Role::Alone | Role::Master => {}
             }
-            let is_full = namespace.defects.full.has(service);
             let Some(file) = &mut namespace.databases[base].replica(service).file else {
                 return Said::status(431, "");
             };
-            // A vacuum that fails renames nothing, and gives the same answer.
-            if !is_full && matches!(file.damage, None | Some(Damage::Silent)) {
-                file.extra_pages = file.property_pages();
-            }
             if is_local || role == Role::Master || release < Release::Master {
                 (file.admin, file.users) = (file.admin + 2, file.users + 2);
             }

@@ -34,7 +34,6 @@ impl Change {
                 file.keys.retain(|(old, _)| keys.iter().all(|(key, _)| key != old));
                 file.keys.extend(keys.iter().filter(|(_, value)| !value.is_empty()).cloned());
                 file.keys.sort_unstable();
-                file.extra_pages = file.extra_pages.max(file.property_pages());
             }
         }
     }

@@ -20,7 +20,7 @@ const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 
 pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases, and old \
     copies that may have unique writes. The other files were replaced by those of their peers";
 
-/// How to copy the only file of a database, if the run can't probe it.
+/// How to copy the only file of a database, which a run can't check.
 const ONLY_FILE: [&str; 2] = [
     "save a COPY of each such FILE, and run `sqlite3 COPY 'PRAGMA integrity_check'`. Repair a damaged \
      one as \"Damaged files\" of docs/recovery.md shows",
@@ -325,12 +325,6 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
             "if the directory is out of date, restart its services and repeat the command",
         ],
         Hindrance::Unprobed { .. } => &ONLY_FILE,
-        Hindrance::FailedProbe { .. } => &[
-            "stop the clients if you can: a request that meets the damage empties the database",
-            ONLY_FILE[0],
-            "if the file is ok, free space on the disks of its host. Then repeat the command",
-            "only if it is ok and fails again, repeat it with both --restore and --repaired, which copies without a probe",
-        ],
         Hindrance::SingleReplica => &[
             ONLY_FILE[0],
             "only if each file is ok, stop all clients, and repeat the command with --clients-stopped --restore",

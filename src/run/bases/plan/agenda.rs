@@ -444,10 +444,8 @@ impl Agenda {
         if kind != Kind::Move {
             return;
         }
-        let has_probe = |row: &Peers| row.len() == 1 && state.services.has_local_reads();
-        let copies_only_file = standing
-            .rows_before_copies()
-            .any(|row| row.difference(dead).count() == 1 && !has_probe(row));
+        let copies_only_file =
+            standing.rows_before_copies().any(|row| row.difference(dead).count() == 1);
         if copies_only_file {
             preview.only_file.push(base);
         }

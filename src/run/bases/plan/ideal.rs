@@ -8,8 +8,7 @@ use crate::mapping::PrefixMapping;
 use crate::plan::course::{Course, Peers, has_quorum};
 use crate::proxy::status::{NO_BASE, NO_CONTAINER, OK, REFUSED, SLAVE};
 use crate::proxy::{
-    AdminRequest, Answer, FREE_PAGES_KEY, Fetch, History, KEPT_KEY, PAGES_KEY, PEERS_KEY,
-    PeerAnswer, RECEIVER_KEY, Request,
+    AdminRequest, Answer, Fetch, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY, Request,
 };
 use crate::run::bases::meta0::VERSION_KEY;
 
@@ -20,8 +19,6 @@ const META0: &str = "meta0";
 pub(super) struct IdealNamespace {
     pub(super) mapping: PrefixMapping,
     pub(super) down: Peers,
-    /// Whether a read shows the size of a file.
-    pub(super) shows_pages: bool,
     /// The properties of meta0.
     meta0: BTreeMap<String, String>,
     /// Tells which services have a file of a base before its job, and after the plan.
@@ -33,7 +30,7 @@ pub(super) struct IdealNamespace {
 impl IdealNamespace {
     pub(super) fn new(agenda: Agenda, mapping: PrefixMapping, down: Peers) -> Self {
         let meta0 = [(VERSION_KEY.to_owned(), "1".to_owned())].into();
-        Self { mapping, down, shows_pages: false, meta0, agenda, bases: BTreeMap::new() }
+        Self { mapping, down, meta0, agenda, bases: BTreeMap::new() }
     }
 
     pub(super) fn answer(&mut self, request: &Request) -> Answer {
@@ -94,7 +91,7 @@ impl IdealNamespace {
             return database.files_of_row(&row, &self.down);
         }
         if let Request::Properties { .. } = request {
-            return database.properties(self.shows_pages);
+            return database.properties();
         }
         let answer = database.answer(request, &row, &self.down);
         let may_end_job = matches!(request, Request::Announce { .. } | Request::Has { .. });
@@ -179,20 +176,14 @@ impl Database {
         Answer::Peers(peers)
     }
 
-    fn properties(&self, shows_pages: bool) -> Answer {
+    fn properties(&self) -> Answer {
         let peers: Vec<&str> = self.stored.iter().map(String::as_str).collect();
-        let mut system = BTreeMap::from([
+        Answer::Properties(BTreeMap::from([
             (PEERS_KEY.to_owned(), peers.join(",")),
             (KEPT_KEY.to_owned(), self.kept.clone()),
             (RECEIVER_KEY.to_owned(), self.receiver.clone()),
             ("version:main.admin".to_owned(), self.version.to_string()),
-        ]);
-        if shows_pages {
-            // Each vacuum raises the version, and shrinks the file.
-            system.insert(PAGES_KEY.to_owned(), (u32::MAX - self.version).to_string());
-            system.insert(FREE_PAGES_KEY.to_owned(), "0".to_owned());
-        }
-        Answer::Properties(system)
+        ]))
     }
 
     /// Makes the changes that a request causes.

@@ -93,6 +93,5 @@ pub(super) fn steps(plan: Plan, state: &State) -> Option<impl Iterator<Item = St
     let namespace = percent_encode(&state.options.namespace);
     let mapping = state.own.mapping.clone();
     let down = state.services.dead.clone();
-    let rehearsal = Rehearsal::new(agenda, &state.options, namespace, mapping, down);
-    Some(rehearsal.with_probes(state.services.has_local_reads()))
+    Some(Rehearsal::new(agenda, &state.options, namespace, mapping, down))
 }

@@ -19,8 +19,7 @@ use crate::run::options::RunOptions;
 impl Plan {
     /// Returns the requests that a [`Run`](crate::run::Run) sends after its checks, if all goes well and every base
     /// is in use. It may [restore](RunOptions::restore), and knows the [sites](RunOptions::sites) of `topology`.
-    /// In its first 65 s, a run also repeats the reads of a base before it removes a file. And it
-    /// probes a single replica before its copy.
+    /// In its first 65 s, a run also repeats the reads of a base before it removes a file.
     ///
     /// They are for review. **Don't send them as a list:** a run decides by the answers whether it
     /// may drop a peer or remove a file. Without that, a service that restarts can lose writes.
@@ -125,12 +124,6 @@ impl Rehearsal {
             wave: 0,
             has_begun: false,
         }
-    }
-
-    /// Makes the namespace offer the probe of a single replica, or not.
-    pub(super) const fn with_probes(mut self, has_probes: bool) -> Self {
-        self.namespace.shows_pages = has_probes;
-        self
     }
 
     /// Lets time pass until the run sends a request. `None` if the run has ended.

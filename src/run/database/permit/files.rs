@@ -33,9 +33,10 @@ impl CopyFile {
         if overwrites && !goal.gives_up_kept(receiver) {
             check_old_file(facts, goal, receiver, &senders)?;
         }
-        let needs_probe = row.len() == 1 && needs_probe(facts, goal, &sender)?;
+        // The check of a copy renames a damaged file, and no other check is harmless. A write can meet
+        // the damage too. A local copy that fails leaves the database locked until its service restarts.
+        require(row.len() > 1 || goal.restore, Hindrance::Unprobed { service: sender.clone() })?;
         Ok(Self {
-            needs_probe,
             sender,
             receiver: receiver.clone(),
             overwrites,
@@ -43,18 +44,6 @@ impl CopyFile {
             is_single: row.len() == 1,
         })
     }
-}
-
-/// Whether the file of a single replica is probed before its copy, whose check renames a damaged file.
-/// Fails if there is no probe, and the operator has not vouched for the file.
-///
-/// A probe raises the version of one copy. So among several, it would get a damaged file elected.
-fn needs_probe(facts: &Facts, goal: &Goal<'_>, sender: &str) -> Check<bool> {
-    let has_probe =
-        goal.has_local_reads && facts.content(sender).is_some_and(|content| content.shows_pages);
-    require(has_probe || goal.restore, Hindrance::Unprobed { service: sender.to_owned() })?;
-    // A whole file fails its probe on a full volume.
-    Ok(has_probe && !(goal.restore && goal.repaired))
 }
 
 /// Fails if a receiver can become a voter before its copy has ended: a list names it, or a late

@@ -32,7 +32,6 @@ pub(in crate::run) struct Link {
 
 /// Gives a service the file of another one.
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "each varies by itself")]
 pub(in crate::run) struct CopyFile {
     pub(super) sender: String,
     pub(super) receiver: String,
@@ -41,8 +40,6 @@ pub(in crate::run) struct CopyFile {
     pub(super) is_only_file: bool,
     /// Whether the sender is a single replica.
     pub(super) is_single: bool,
-    /// Whether its file has to pass a probe first.
-    pub(super) needs_probe: bool,
 }
 
 /// Makes a slave replace its file by that of the master, which OpenIO checks first.
@@ -170,10 +167,6 @@ impl CopyFile {
 
     pub(in crate::run) const fn is_only_file(&self) -> bool {
         self.is_only_file
-    }
-
-    pub(in crate::run) const fn needs_probe(&self) -> bool {
-        self.needs_probe
     }
 
     pub(in crate::run) const fn is_single(&self) -> bool {

@@ -222,6 +222,7 @@ impl World<'_> {
             && self.up() & to != 0
             && self.lists().iter().all(|list| list & to == 0)
             && senders & from != 0
+            && !(is_single(self.row) && self.also.permissions.lacks_restore)
             && (!has_master || is_single(self.row) || senders & !from != 0)
             && (self.empty() & to != 0 || !is_kept || self.is_given_up(to))
     }

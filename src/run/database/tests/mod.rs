@@ -6,7 +6,7 @@ mod world;
 
 use std::collections::BTreeSet;
 
-use self::world::{SERVICES, Seen, World, for_each_world, name, peers, set};
+use self::world::{SERVICES, World, for_each_world, name, peers, set};
 use super::permit::{CopyFile, FetchFile, Link, RemoveFile, StorePeers};
 use super::situation::situation;
 use super::{Action, decide};
@@ -22,13 +22,7 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
     let base = DatabaseId::Base(Digits::MAX.base(0)?);
     let request = match action {
         Action::StorePeers(permit) => permit.request(base),
-        Action::Copy(permit) => {
-            let has_probe = !world.also.lacks_probe && world.all(&[Seen::Unread]) & world.row == 0;
-            let is_vouched_for = !has_probe && !world.also.permissions.lacks_restore;
-            let must_probe = world.row.is_power_of_two() && !is_vouched_for;
-            assert_eq!(permit.needs_probe(), must_probe, "{permit:?} in {world:?}");
-            permit.request(base)
-        }
+        Action::Copy(permit) => permit.request(base),
         Action::Fetch(permit) => permit.request(base),
         Action::Remove(permit) => permit.request(base),
         Action::Link(permit) => {

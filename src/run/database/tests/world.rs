@@ -81,7 +81,6 @@ pub(super) struct Circumstances {
     /// The list that all services had at an earlier look.
     pub(super) last_seen: Option<Set>,
     pub(super) is_raised: bool,
-    pub(super) lacks_probe: bool,
     /// The services that have restarted since the database got a fourth peer.
     pub(super) restarted: Set,
     /// The services with a resolver cache, and those whose settings were not read.
@@ -158,7 +157,6 @@ impl World<'_> {
             is_lazy: !self.also.is_container,
             fears_caches: !self.also.is_container,
             restore: !lacks_restore,
-            repaired: false,
             remove_kept,
             clients_stopped,
         }
@@ -180,7 +178,6 @@ impl World<'_> {
                 log_times: BTreeMap::new(),
                 writes: 0,
                 is_frozen: false,
-                shows_pages: !self.also.lacks_probe,
                 version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
             }),
         };
@@ -300,7 +297,7 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { lacks_restore: true, ..none }) },
-        Circumstances { lacks_probe: true, ..allowed(Permissions { lacks_restore: true, ..none }) },
+        allowed(Permissions { lacks_restore: true, ..none }),
         Circumstances { copied: all, checked: all, is_raised: true, ..usual },
         Circumstances { unloaded: 0b01000, checked: all, is_raised: true, ..usual },
         allowed(Permissions { clients_stopped: true, ..none }),

@@ -37,7 +37,7 @@ pub(super) struct MoveArgs {
     #[command(flatten)]
     common: CommonArgs,
 
-    /// Up to OpenIO 7, copy single replicas, which empties a container whose file is damaged
+    /// Copy single replicas, which empties a container whose file is damaged
     #[arg(long, help_heading = "Safety", hide_short_help = true)]
     restore: bool,
     /// Also remove or overwrite old copies that may have data that exists nowhere else

@@ -85,8 +85,8 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 
-    /// Restore bases without a quorum from a replica that may lack the latest writes. Up to OpenIO 7,
-    /// also copy single replicas, which empties a base whose file is damaged
+    /// Restore bases without a quorum from a replica that may lack the latest writes.
+    /// Also copy single replicas, which empties a base whose file is damaged
     #[arg(long, help_heading = "Safety")]
     restore: bool,
     /// Also remove the kept copies of the plan's bases, which may have the only copy of some writes
