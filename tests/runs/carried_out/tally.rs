@@ -90,6 +90,7 @@ impl Tally {
     ) -> Self {
         let cores = || thread::available_parallelism().map_or(1, usize::from);
         let threads = number_in("META0_THREADS").map_or_else(cores, |count| count as usize);
+        let lists_flaws = number_in("META0_FLAWS") == Some(1);
         let (tally, next) = (Mutex::new(Self::default()), AtomicUsize::new(0));
         let count = |schedule: &Schedule| {
             let played = play(schedule);
@@ -100,6 +101,11 @@ impl Tally {
             }
             if let Err(breach) = &played.verdict {
                 print(&format!("{}: {}\n", breach.rule, schedule.to_json()));
+            }
+            if lists_flaws {
+                for flaw in played.excused.keys().filter(|excuse| excuse.is_flaw()) {
+                    print(&format!("{flaw:?}: {}\n", schedule.to_json()));
+                }
             }
             played
         };
