@@ -8,9 +8,13 @@ pub(crate) struct History {
     /// Whether the service was the master, and gave that role up by leaving the election. A service
     /// also leaves when it renames its file.
     pub(crate) has_resigned: bool,
-    /// The service has run, and has kept its session with `ZooKeeper`, since this time on its own clock. It
-    /// is 0 if the service has also fetched a file since, so that nothing earlier matters.
+    /// The service has run since this time on its own clock, and has lost no session with `ZooKeeper` as
+    /// a master. The log of a slave doesn't show such a loss.
     pub(crate) unbroken_since: u64,
+    /// The time at which it first had a role since then.
+    pub(crate) settled_at: Option<u64>,
+    /// The time of the latest fetch since then that has worked.
+    pub(crate) fetched_at: Option<u64>,
     /// The time of the latest event.
     pub(crate) latest: u64,
 }
@@ -55,26 +59,19 @@ impl History {
             return Self::default();
         }
         let transitions: Vec<_> = log.iter().filter_map(|entry| Transition::parse(entry)).collect();
+        // A restart empties the log. So any entry shows that its service has run ever since.
+        let unbroken = || transitions.iter().take_while(|entry| entry.event != "DISCONNECTED");
+        let roles = unbroken().filter(|entry| matches!(entry.new_state, "SLAVE" | "MASTER"));
+        let mut fetches = unbroken().filter(|entry| entry.event == "SYNC_OK");
         Self {
             fetch: latest_fetch(&transitions),
             has_resigned: has_resigned(&transitions),
-            unbroken_since: unbroken_since(&transitions),
+            unbroken_since: unbroken().filter_map(|entry| entry.time).last().unwrap_or(u64::MAX),
+            settled_at: roles.filter_map(|entry| entry.time).last(),
+            fetched_at: fetches.find_map(|entry| entry.time),
             latest: transitions.first().and_then(|transition| transition.time).unwrap_or(0),
         }
     }
-}
-
-/// A restart empties the log. So any entry shows that its service has run ever since.
-fn unbroken_since(latest_first: &[Transition<'_>]) -> u64 {
-    let mut since = u64::MAX;
-    for transition in latest_first {
-        match transition.event {
-            "DISCONNECTED" => break,
-            "SYNC_OK" => return 0,
-            _ => since = transition.time.unwrap_or(since),
-        }
-    }
-    since
 }
 
 fn latest_fetch(latest_first: &[Transition<'_>]) -> Fetch {
@@ -124,17 +121,22 @@ mod tests {
     }
 
     #[test]
-    fn a_log_is_unbroken_back_to_the_end_of_a_session_or_to_a_fetch() {
-        let (joined, lost) = ("7:NONE:NONE:CREATING", "5:SLAVE:DISCONNECTED:NONE");
-        for (log, since) in [
-            (&["9:ASKING:MASTER_OK:SLAVE", joined][..], 7),
-            (&[joined, lost, "3:SYNCING:SYNC_OK:SLAVE"], 7),
-            (&["8:SYNCING:SYNC_OK:SLAVE", joined, lost], 0),
-            (&["8:SYNCING:SYNC_KO:SLAVE", joined], 7),
-            (&[lost, "1:NONE:NONE:CREATING"], u64::MAX),
+    fn a_log_counts_back_to_the_end_of_a_session() {
+        let (joined, lost) = ("7:NONE:NONE:CREATING", "5:MASTER:DISCONNECTED:NONE");
+        for (log, times) in [
+            (&["9:ASKING:MASTER_OK:SLAVE", joined][..], (7, Some(9), None)),
+            (&[joined, lost, "3:SYNCING:SYNC_OK:SLAVE"], (7, None, None)),
+            (&["8:SYNCING:SYNC_OK:SLAVE", joined, lost], (7, Some(8), Some(8))),
+            (&["8:SYNCING:SYNC_KO:SLAVE", joined], (7, Some(8), None)),
+            (&[lost, "1:NONE:NONE:CREATING"], (u64::MAX, None, None)),
         ] {
             let log: Vec<_> = log.iter().map(ToString::to_string).collect();
-            assert_eq!(History::read(&log).unbroken_since, since, "{log:?}");
+            let history = History::read(&log);
+            assert_eq!(
+                (history.unbroken_since, history.settled_at, history.fetched_at),
+                times,
+                "{log:?}"
+            );
         }
     }
 }

@@ -40,7 +40,7 @@ pub(crate) const PEERS_KEY: &str = "sys.peers";
 pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
 /// The property of a base that names the receiver of its latest copy. After a comma, it can have
-/// `SERVICE=TIME` for each peer: the latest entry of its election log before that copy.
+/// `SERVICE=TIME` for each steady peer: the latest entry of its election log before that copy.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
 /// The property of a container that has the time of its creation.

@@ -62,7 +62,7 @@ use meta0::{Base, Digits, PrefixMapping};
 pub(crate) use self::containers::{RDIRS, Rdir, container_name, container_url};
 pub(crate) use self::damage::Damage;
 pub(crate) use self::database::File;
-pub(crate) use self::defects::FOREVER;
+pub(crate) use self::defects::{Absence, FOREVER};
 pub(crate) use self::deletion::{Deletion, Sequel};
 pub(crate) use self::freeze::CALLER_TIMEOUT;
 pub(crate) use self::freeze::FaultAtRest;

@@ -148,7 +148,7 @@ fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succes
     let mut actions = Vec::new();
     if lead.content.receiver.is_none() {
         // The name tells this database from a new one, if the check renames its files.
-        actions.push(Action::Announce(heir));
+        actions.push(Action::Announce(facts.announcement(row, &heir)));
     }
     actions.push(fetch);
     Ok(Step::against(behind, actions))

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::trail::Trail;
+use super::trail::Trails;
 use crate::plan::course::Peers;
 use crate::run::report::{Damage, NewerTable};
 
@@ -17,12 +17,10 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) passed: Peers,
     /// The latest fetch, until a look shows its result.
     pub(in crate::run) fetching: Option<Succession>,
-    /// Whether it has seen the database with a receiver and at least four peers.
+    /// Whether it has seen the signs of a change with at least four peers.
     pub(in crate::run) had_fourth_peer: bool,
     /// What the election log of each peer has shown.
-    pub(in crate::run) trails: BTreeMap<String, Trail>,
-    /// The peers that have fetched after a restart.
-    pub(in crate::run) refreshed: Peers,
+    pub(in crate::run) trails: Trails,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.

@@ -91,3 +91,4 @@ pub(super) use goal::{Goal, Kind};
 pub(super) use memory::{Copied, Memory, Raise, Succession};
 pub(super) use situation::{earlier_effects, is_starting_empty};
 pub(super) use step::{Action, Inspection, Step, Then};
+pub(super) use trail::{Logs, Returns};

@@ -21,6 +21,7 @@ use std::cmp::Reverse;
 use super::facts::{Facts, Lead, Version, only};
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
+use super::trail::Doubt;
 use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::Hindrance;
@@ -68,14 +69,19 @@ fn for_restarted(
     lead: &Lead<'_>,
 ) -> Result<Option<Succession>, Hindrance> {
     let mut heirs = row & &goal.target;
-    heirs.retain(|peer| facts.is_current(peer) && facts.may_differ(peer));
+    heirs.retain(|peer| facts.is_current(peer));
+    // A fetch overwrites a file, so its source has to be better known.
+    let is_better = |source: &String, heir: &String| facts.doubt(source) < facts.doubt(heir);
+    let current = || row.iter().filter(|peer| facts.is_current(peer));
+    heirs.retain(|heir| current().any(|peer| is_better(peer, heir)));
     if heirs.is_empty() {
         return Ok(None);
     }
-    let is_master_fit = !facts.may_differ(lead.master) && facts.memory.renamed.is_empty();
+    let is_master_fit =
+        !current().any(|peer| is_better(peer, lead.master)) && facts.memory.renamed.is_empty();
     let source = if is_master_fit { lead.master.clone() } else { source(facts, goal, row)? };
-    heirs.remove(&source);
-    Ok(heirs.pop_first().map(|heir| Succession { source, heir }))
+    let heir = heirs.into_iter().find(|heir| is_better(&source, heir));
+    Ok(heir.map(|heir| Succession { source, heir }))
 }
 
 /// The fetch that checks a remaining file before `leaver` is dropped without a replacement.
@@ -171,8 +177,8 @@ pub(super) fn source(facts: &Facts, goal: &Goal<'_>, peers: &Peers) -> Result<St
 struct Rank {
     /// It would have to fetch first, which replaces its file by that of a peer.
     is_behind: bool,
-    /// It may have other data. Such a slave returns after its peers, so the latest return is the worst.
-    returned_at: Option<u64>,
+    /// It may have other data.
+    doubt: Option<Doubt>,
     /// It has failed to send a copy, and would probably fail again.
     has_refused: bool,
     may_begin_chain: bool,
@@ -206,7 +212,7 @@ impl Rank {
         };
         Self {
             is_behind: !is_fit(facts, service),
-            returned_at: facts.returned_at(service),
+            doubt: facts.doubt(service),
             has_refused: facts.memory.refused.contains(service),
             may_begin_chain: may_begin_chain(facts, goal, service),
             role,

@@ -102,6 +102,11 @@ impl View<'_> {
         let mut stale = self.facts.members(|peers| peers != next);
         // A peer that was down can have returned, with peers that are older still.
         stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
+        let members = self.facts.all_members();
+        if lead.cached != *next && members.iter().any(|peer| self.facts.doubt(peer).is_some()) {
+            // A leave can end a log. A later run would take the peer that has not left for the best known.
+            stale.extend(members);
+        }
         let mut added = next.difference(&lead.cached);
         let receiver = added.find(|service| self.facts.is_copied(service));
         if lead.cached.len() > 1 {

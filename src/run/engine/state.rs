@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::late::LateRequests;
 use crate::plan::course::Peers;
 use crate::proxy::status::{is_hanging, is_silence};
+use crate::run::database::Returns;
 use crate::run::options::RunOptions;
 use crate::run::report::{Hindrance, RunProgress, RunReport};
 use crate::run::times::GRACE;
@@ -57,6 +58,7 @@ pub(in crate::run) struct State<O> {
 pub(in crate::run) struct Services {
     /// The services that did not answer their latest request, each with the end of the wait for it.
     silent: BTreeMap<String, Duration>,
+    pub(in crate::run) returns: Returns,
     /// The services that have not answered since the start.
     pub(in crate::run) dead: Peers,
     /// The silent services that would delay or fail any request that names them.
@@ -136,7 +138,9 @@ impl<O> State<O> {
             self.services.silent.entry(service.to_owned()).or_insert(end);
         } else {
             self.late.note_answer(service, now);
-            self.services.silent.remove(service);
+            if let Some((service, _)) = self.services.silent.remove_entry(service) {
+                *self.services.returns.entry(service).or_default() += 1;
+            }
             self.services.dead.remove(service);
         }
     }

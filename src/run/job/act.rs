@@ -6,7 +6,7 @@ use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
-use crate::run::database::{Action, Copied, Memory, Raise, Succession, only};
+use crate::run::database::{Action, Copied, Logs, Memory, Raise, Succession, only};
 use crate::run::engine::Retry;
 use crate::run::report::{Damage, Hindrance};
 
@@ -49,21 +49,10 @@ pub(super) async fn act(
             directory.keep(&services).await?;
             memory.kept.extend(services);
         }
-        Action::ReadLogs(services) => {
-            // The election that follows must not wait for this.
-            let mut elections = replicas.elections(&services).await.unwrap_or_default();
-            for service in &services {
-                match elections.remove(service) {
-                    Some(election) => {
-                        memory.follow_log(service, election.peers.map(|_| election.history));
-                    }
-                    None => memory.miss_log(service),
-                }
-            }
-        }
+        Action::ReadLogs(services) => read_logs(replicas, memory, services).await?,
         Action::Leave(services) => {
             if !replicas.has_local_reads() {
-                memory.expect_new_logs(&services);
+                memory.trails.expect_new_logs(&services);
             }
             replicas.leave(&services, up).await?;
         }
@@ -87,6 +76,19 @@ pub(super) async fn record(
         directory.record(damage.clone()).await?;
         memory.damage = damage;
     }
+    Ok(())
+}
+
+async fn read_logs(
+    replicas: &Replicas<impl Send + 'static>,
+    memory: &mut Memory,
+    services: Peers,
+) -> Result<(), Hindrance> {
+    let mut logs: Logs = services.iter().map(|service| (service.clone(), None)).collect();
+    for (service, election) in replicas.elections(&services).await? {
+        logs.insert(service, election.peers.map(|_| election.history));
+    }
+    memory.trails.follow(&logs, &replicas.returns(), None);
     Ok(())
 }
 

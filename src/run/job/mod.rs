@@ -395,7 +395,7 @@ impl<D: Directory> Job<D> {
 
     /// A number that rises with each milestone, each finished election, and each peer that is refreshed.
     fn achievements(&self) -> usize {
-        self.milestones.len() + self.elected.len() + self.memory.refreshed.len()
+        self.milestones.len() + self.elected.len() + self.memory.trails.refreshed.len()
     }
 
     fn milestone(&self) -> Milestone {

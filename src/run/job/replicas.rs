@@ -9,7 +9,7 @@ use crate::proxy::{
     Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
     Request, names_in, version_in,
 };
-use crate::run::database::only;
+use crate::run::database::{Returns, only};
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::{Hindrance, NewerTable};
 
@@ -319,6 +319,10 @@ impl<O: Send + 'static> Replicas<O> {
     /// Whether a copy can be read without an election, as after OpenIO 7.
     pub(in crate::run) fn has_local_reads(&self) -> bool {
         self.handle.with(|state| state.services.has_local_reads())
+    }
+
+    pub(super) fn returns(&self) -> Returns {
+        self.handle.with(|state| state.services.returns.clone())
     }
 
     /// The system properties of one copy. There are none if its service can't open it.

@@ -80,7 +80,8 @@ impl<D: Directory> Job<D> {
         loop {
             if matches!(self.kind, Kind::Move | Kind::Repair) {
                 self.memory.watch_files(&facts)?;
-                self.memory.watch_logs(&facts);
+                let replicas = self.directory.replicas();
+                self.memory.watch_logs(&facts, &replicas.returns(), replicas.has_local_reads());
             }
             self.remember(&facts, is_joined);
             let Step { actions, then } = self.decide(&mut facts);

@@ -343,9 +343,9 @@ impl Player {
             Incident::PushLost(service) => namespace.drop_a_push(service),
             Incident::RestartMeta0 => namespace.restart_meta0(),
             Incident::Restart(service) => namespace.restart(service),
-            Incident::Mislead(place) => {
-                self.struck -=
-                    usize::from(!namespace.mislead_slave(self.stage.subjects[0].base, place));
+            Incident::Mislead(place, absence) => {
+                let base = self.stage.subjects[0].base;
+                self.struck -= usize::from(!namespace.mislead_slave(base, place, absence));
             }
             Incident::LateLink => namespace.delays_a_link = true,
             Incident::LateCopy => namespace.delays_a_copy = true,

@@ -181,7 +181,7 @@ fn dead_peers_that_return_before_a_second_restoration_cost_no_other_write() {
                 "legs": [{"scope": "Whole"}]}, "state": {"Dead": {"legs": 3, "services": [4, 0,
                 0, 3]}}}"#,
             r#"{"bases": [{"first": 2, "past": "Written"}], "batch": 200, "digits": 1, "jobs": 1,
-                "release": "Master", "replicas": 3, "seed": 126725, "sequel": {"dying": [2, 0,
+                "release": "Master", "replicas": 3, "seed": 126727, "sequel": {"dying": [2, 0,
                 2]}, "state": {"Dead": {"legs": 1, "services": [3, 4, 1, 3]}}}"#,
         ],
     );

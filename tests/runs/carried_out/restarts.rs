@@ -1,5 +1,7 @@
 //! With a fourth peer, restarts can leave a slave with other data under the version of its master.
 
+use std::time::Duration;
+
 use itertools::iproduct;
 use meta0::meta2::{Container, Maintenance, Operation};
 use meta0::run::{Run, RunOptions};
@@ -8,7 +10,7 @@ use super::draining::Runs;
 use super::examples::{mapping, options, player};
 use super::player::Player;
 use super::schedule::Incident;
-use crate::namespace::{FaultAtRest, Release, Settings};
+use crate::namespace::{Absence, FaultAtRest, Release, Settings};
 use crate::{depth, figures};
 
 fn moving(release: Release, has_containers: bool) -> Player {
@@ -52,34 +54,77 @@ fn moments() -> impl Iterator<Item = (Release, bool, usize)> + Clone {
     )
 }
 
+/// A move during which the slave at `place` is misled. The run is killed `kill` requests later, and repeated.
+#[derive(Debug, Clone, Copy)]
+struct Case {
+    release: Release,
+    has_containers: bool,
+    request: usize,
+    place: usize,
+    kill: Option<usize>,
+}
+
+impl Case {
+    /// Returns whether all incidents have struck.
+    fn assert_cure(self, absence: Absence) -> bool {
+        let mut player = moving(self.release, self.has_containers);
+        let mut incidents = vec![(self.request, Incident::Mislead(self.place, absence))];
+        incidents.extend(self.kill.map(|gap| (gap, Incident::Kill)));
+        // The run outlasts a hang.
+        let options = options().patience(Duration::from_secs(120));
+        let is_complete = run(&mut player, &options, &incidents);
+        let has_struck = player.struck == incidents.len();
+        // The limit of the manual: up to OpenIO 7, a repeat comes too late once peers have left the old election.
+        let (base, namespace) = (player.stage.subjects[0].base, &player.stage.namespace);
+        let is_dropped = namespace.file(base, 3).is_some_and(|file| !file.peers.has(0));
+        let (_, sent) = player.routes[self.request..].split_last().unwrap();
+        let has_left = sent.iter().any(|route| route == "admin/leave");
+        let has_ended = is_dropped && (has_left || namespace.master(base) != Some(0));
+        let is_too_late = self.release < Release::Master && !is_complete && has_ended;
+        assert!(is_complete || run(&mut player, &options, &[]), "{self:?}");
+
+        // Even then, the run passes the other data on to no peer.
+        assert!(misled_peers(&player) <= usize::from(is_too_late), "{self:?}");
+        has_struck
+    }
+}
+
+/// The number of peers whose files lack an acknowledged write.
+fn misled_peers(player: &Player) -> usize {
+    let (base, namespace) = (player.stage.subjects[0].base, &player.stage.namespace);
+    let files = namespace.row(base).iter().map(|service| namespace.file(base, service).unwrap());
+    files.filter(|file| !(namespace.acknowledged(base) - &file.writes).is_empty()).count()
+}
+
+/// Misleads each slave at each moment.
+fn assert_cures(absence: Absence, kills: &[Option<usize>]) {
+    let mut struck = 0;
+    let cases = iproduct!(moments(), 0..3, kills).step_by(depth::pick(18 * kills.len() + 1, 1));
+    for ((release, has_containers, request), place, &kill) in cases {
+        let case = Case { release, has_containers, request, place, kill };
+        struck += usize::from(case.assert_cure(absence));
+    }
+    figures::coverage("misled slaves", struck);
+}
+
 #[test]
 fn each_file_ends_with_all_writes_wherever_a_slave_is_misled() {
-    let cases = iproduct!(moments(), 0..3, [false, true]);
-    let mut misled = 0;
-    for case @ ((release, has_containers, request), place, is_killed) in
-        cases.step_by(depth::pick(7, 1))
-    {
-        let mut player = moving(release, has_containers);
-        let mut incidents = vec![(request, Incident::Mislead(place))];
-        incidents.extend(is_killed.then_some((0, Incident::Kill)));
+    assert_cures(Absence::Restart, &[None]);
+}
 
-        let is_complete = run(&mut player, &options(), &incidents);
-        // The limit of the manual: the run is killed after it has stored the last peers.
-        let (base, namespace) = (player.stage.subjects[0].base, &player.stage.namespace);
-        if is_killed && namespace.file(base, 3).is_some_and(|file| !file.peers.has(0)) {
-            continue;
-        }
-        misled += usize::from(player.struck == incidents.len());
-        assert!(is_complete || run(&mut player, &options(), &[]), "{case:?}");
+#[test]
+fn a_repeat_refreshes_a_slave_that_was_misled_before_the_kill() {
+    assert_cures(Absence::Restart, &[0, 1, 2, 3, 5, 8, 13, 21].map(Some));
+}
 
-        let namespace = &player.stage.namespace;
-        for service in namespace.row(base).iter() {
-            let lacks =
-                namespace.acknowledged(base) - &namespace.file(base, service).unwrap().writes;
-            assert!(lacks.is_empty(), "{case:?}: {}", namespace.describe(base));
-        }
-    }
-    figures::coverage("misled slaves", misled);
+#[test]
+fn a_fetch_from_a_misled_master_does_not_count() {
+    assert_cures(Absence::RestartAsMaster, &[None, Some(0), Some(8), Some(21)]);
+}
+
+#[test]
+fn a_slave_that_was_silent_fetches() {
+    assert_cures(Absence::Hang, &[None]);
 }
 
 /// A fetch could replace a whole file by a damaged one.
@@ -89,11 +134,7 @@ fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
         let mut player = moving(release, has_containers);
         player.sent = Some(Vec::new());
         let is_complete = run(&mut player, &options(), &[(request, Incident::Kill)]);
-        // Up to OpenIO 7, the stored times are of no use once the peers have left the election.
-        let has_left = player.routes.iter().any(|route| route == "admin/leave");
-        if !is_complete && (release == Release::Master || !has_left) {
-            assert!(run(&mut player, &options(), &[]));
-        }
+        assert!(is_complete || run(&mut player, &options(), &[]));
 
         let mut fetches =
             player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));

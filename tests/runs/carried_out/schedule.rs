@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::defect::Defect;
 use super::moment::{Moment, counted};
-use crate::namespace::{Faults, Release};
+use crate::namespace::{Absence, Faults, Release};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -175,7 +175,7 @@ pub(super) enum Incident {
     Restart(usize),
     /// If the first base has four peers, the slave at this place keeps a write that is rolled back, and
     /// misses the next one.
-    Mislead(usize),
+    Mislead(usize, Absence),
     /// A load balancer answers with this HTTP status, and doesn't pass the request on.
     PageInstead(u16),
     /// It passes the request on, and answers with this status without waiting.

@@ -66,9 +66,12 @@ pub(super) struct Replica {
 pub(super) struct Member {
     /// Whether the service has dealt with this election since its start.
     pub(super) exists: bool,
-    /// The times of the first entry that its log shows, and of the latest end of its session with `ZooKeeper`.
+    /// The times of the first entry that its log shows, and of the latest time that it lost, as the master, its
+    /// session with `ZooKeeper`.
     pub(super) created_at: u64,
     pub(super) disconnected_at: Option<u64>,
+    /// The time at which it first became a slave since `created_at`.
+    pub(super) settled_at: Option<u64>,
     /// The cached peers, with the service itself. Empty unless it is in the queue.
     pub(super) peers: Set,
     /// Whether it has compared its version with that of the first in the queue.

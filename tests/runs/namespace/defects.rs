@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use meta0::Base;
+use serde::{Deserialize, Serialize};
 
 use super::Namespace;
 use super::damage::Check;
@@ -16,6 +17,19 @@ pub(crate) const FOREVER: Duration = Duration::from_secs(1000 * 3600);
 
 /// The time after which a caller gives up a flush.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// The time for which a misled slave hangs. A request to it fails sooner.
+const HANG: Duration = Duration::from_secs(90);
+
+/// How a slave misses the write that hides its other data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Absence {
+    Restart,
+    /// Its log doesn't show this.
+    Hang,
+    /// It restarts. Then the master restarts too, misses a write, and fetches from this slave.
+    RestartAsMaster,
+}
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Defects {
@@ -84,7 +98,7 @@ impl Namespace {
 
     /// Three faults leave a slave with other data under the version of its master. The slave is given by
     /// its place among the peers. Nothing happens unless the base has a master and three slaves.
-    pub(crate) fn mislead_slave(&mut self, base: Base, place: usize) -> bool {
+    pub(crate) fn mislead_slave(&mut self, base: Base, place: usize, absence: Absence) -> bool {
         let Some(master) = self.master(base) else { return false };
         let peers = self.databases[base.index()].cached_peers(master);
         let slaves = (peers & self.up & self.holders(base)) - Set::of(master);
@@ -99,12 +113,26 @@ impl Namespace {
             self.stop(address);
         }
         self.write(0, base).ok();
-        self.stop(&misled);
+        match absence {
+            Absence::Hang => self.freeze(slave, HANG),
+            Absence::Restart | Absence::RestartAsMaster => self.stop(&misled),
+        }
         for address in &others {
             self.start(address);
         }
         self.write(0, base).ok();
-        self.start(&misled);
+        if absence != Absence::Hang {
+            self.start(&misled);
+        }
+        if absence == Absence::RestartAsMaster {
+            let former = self.address(master).to_owned();
+            self.touch(base);
+            self.stop(&former);
+            self.crown(base, slave);
+            self.write(0, base).ok();
+            self.start(&former);
+            self.touch(base);
+        }
         true
     }
 

@@ -139,7 +139,9 @@ impl Namespace {
     pub(super) fn leave(&mut self, base: usize, service: Id) {
         // On older releases, a log often ends where its service has left the election.
         if self.settings.release < Release::Master {
-            self.databases[base].member(service).created_at = self.next_log_time();
+            let time = self.next_log_time();
+            let member = self.databases[base].member(service);
+            (member.created_at, member.settled_at) = (time, None);
         }
         let database = &mut self.databases[base];
         if database.dequeue(service) && database.member(service).awaited_until > self.now {
@@ -225,10 +227,12 @@ impl Namespace {
                 continue;
             }
             self.learn_master(base, slave, first);
+            let time = self.next_log_time();
             let database = &mut self.databases[base];
             let member = database.member(slave);
             member.awaited_until = Duration::ZERO;
             if !std::mem::replace(&mut member.is_slave, true) {
+                member.settled_at.get_or_insert(time);
                 member.fetch = member.fetch.map(|it| Fetch { is_past: true, ..it });
                 if database.is_behind(slave, first) {
                     self.fetch(base, slave, None);

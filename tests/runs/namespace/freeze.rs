@@ -56,7 +56,10 @@ impl Namespace {
             let was_master = database.master == Some(service);
             if database.dequeue(service) {
                 database.member(service).has_resigned &= !was_master;
-                database.member(service).disconnected_at = Some(time);
+                // The end of its session resets only a master.
+                if was_master {
+                    database.member(service).disconnected_at = Some(time);
+                }
                 self.settle(base);
                 self.leave_traces(base, service, was_master);
             }

@@ -421,7 +421,8 @@ impl Namespace {
         if member.has_resigned && state != "MASTER" {
             log.push((0, "MASTER:LEAVE_REQ:LEAVING"));
         }
-        if let Some(fetch) = member.fetch {
+        log.extend(member.settled_at.map(|time| (time, "CHECKING_MASTER:GETVERS_OK:SLAVE")));
+        if let Some(fetch) = member.fetch.filter(|fetch| fetch.at >= member.created_at) {
             log.push((
                 fetch.at,
                 if fetch.is_done { "SYNCING:SYNC_OK:SLAVE" } else { "SYNCING:SYNC_KO:SLAVE" },
@@ -431,7 +432,7 @@ impl Namespace {
             }
         }
         if let Some(time) = member.disconnected_at {
-            log.extend([(time, "SLAVE:DISCONNECTED:NONE"), (time, "NONE:NONE:CREATING")]);
+            log.extend([(time, "MASTER:DISCONNECTED:NONE"), (time, "NONE:NONE:CREATING")]);
         }
         log.sort_by_key(|(time, _)| *time);
         for (time, _) in &mut log {

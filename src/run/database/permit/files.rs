@@ -150,14 +150,18 @@ impl FetchFile {
         require(lead.has_only(row) && is_slave, Hindrance::OtherPeers)?;
         check_late(facts, row)?;
         require(facts.is_up(heir), Hindrance::Down { service: heir.clone() })?;
-        // A fetch compares no versions.
+        // A fetch compares no versions, and equal versions can hide other data.
         require(facts.is_current(heir), Hindrance::Behind { service: heir.clone() })?;
         let source = lead.master.clone();
+        require(
+            facts.doubt(&source) <= facts.doubt(heir),
+            Hindrance::Behind { service: source.clone() },
+        )?;
         check_twin(facts, &source)?;
         // A file that has passed ends any chain of renames, so no stricter check may remove it. But a peer
         // that has restarted gives up a file of its own, which may be whole.
         let full_check = !facts.memory.passed.contains(&source)
-            || (facts.may_differ(heir) && lead.content.receiver.as_ref() != Some(heir));
+            || (facts.doubt(heir).is_some() && lead.content.receiver.as_ref() != Some(heir));
         Ok(Self { source, heir: heir.clone(), peers: row.clone(), full_check })
     }
 }

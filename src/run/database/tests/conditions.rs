@@ -232,6 +232,9 @@ impl World<'_> {
             && self.lists_of_master() == Some([self.row; 2])
             && self.master.is_some_and(|master| 1 << master.service != heir)
             && self.row & self.current() & heir != 0
+            && self.master.is_some_and(|master| {
+                self.also.restarted >> master.service & 1 == 0 || self.also.restarted & heir != 0
+            })
     }
 
     /// A move drops no service while a slave that stays has restarted, and has not fetched since.

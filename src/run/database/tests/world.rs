@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::plan::course::{Course, Peers};
 use crate::proxy::{Fetch, History};
-use crate::run::database::trail::Trail;
+use crate::run::database::trail::{Logs, Returns, Trails};
 use crate::run::database::{
     Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
     Replica, Stray, Version,
@@ -209,6 +209,18 @@ impl World<'_> {
         }
     }
 
+    fn trails(&self) -> Trails {
+        let mut trails = Trails::default();
+        let mut logs = Logs::new();
+        for service in (0..SERVICES).filter(|_| self.also.restarted != 0) {
+            let unbroken_since = u64::from(self.also.restarted >> service & 1);
+            trails.begin(&name(service), 0, 0);
+            logs.insert(name(service), Some(History { unbroken_since, ..History::default() }));
+        }
+        trails.follow(&logs, &Returns::new(), None);
+        trails
+    }
+
     pub(super) fn facts(&self) -> Facts {
         let also = self.also;
         let effect = |pending| match pending {
@@ -241,15 +253,7 @@ impl World<'_> {
                 copies: peers(also.copied).into_iter().map(|peer| (peer, Copied::Done)).collect(),
                 checked: checked.map(|master| name(master.service)),
                 had_fourth_peer: also.restarted != 0,
-                trails: (0..SERVICES)
-                    .map(|service| {
-                        let has_restarted = also.restarted >> service & 1 == 1;
-                        (
-                            name(service),
-                            if has_restarted { Trail::Broken(1) } else { Trail::Steady(1) },
-                        )
-                    })
-                    .collect(),
+                trails: self.trails(),
                 kept: peers(also.kept[1]),
                 current: peers(also.seen_leaving),
                 lists: (0..SERVICES)
