@@ -127,6 +127,22 @@ fn a_slave_that_was_silent_fetches() {
     assert_cures(Absence::Hang, &[None]);
 }
 
+/// The manual has this limit. The slave hangs between two runs, so it seems to be the only steady peer.
+#[test]
+fn a_slave_whose_hang_no_run_sees_passes_its_other_data_on() {
+    let mut calm = moving(Release::Master, false);
+    assert!(run(&mut calm, &options(), &[]));
+    let last_link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    let mut player = moving(Release::Master, false);
+    let incidents = [(last_link, Incident::Mislead(0, Absence::Hang)), (0, Incident::Kill)];
+    assert!(!run(&mut player, &options(), &incidents));
+    player.stage.namespace.start("b:1");
+
+    assert!(run(&mut player, &options(), &[]));
+
+    assert_eq!(misled_peers(&player), 3);
+}
+
 /// A fetch could replace a whole file by a damaged one.
 #[test]
 fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
