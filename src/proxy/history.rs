@@ -11,9 +11,9 @@ pub(crate) struct History {
     /// The service has run since this time on its own clock, and has lost no session with `ZooKeeper` as
     /// a master. The log of a slave doesn't show such a loss.
     pub(crate) unbroken_since: u64,
-    /// The time at which it first had a role since then.
+    /// The time at which it first became a slave or the master, in the unbroken part of the log.
     pub(crate) settled_at: Option<u64>,
-    /// The time of the latest fetch since then that has worked.
+    /// The time of its latest successful fetch, in the unbroken part of the log.
     pub(crate) fetched_at: Option<u64>,
     /// The time of the latest event.
     pub(crate) latest: u64,

@@ -123,7 +123,7 @@ impl Trails {
             *trail = Trail { read_to: log.latest, returns, has_left: false, ..*trail };
         }
         self.raise_doubts(&absences);
-        // A fetched file can be passed on.
+        // The earliest fetch comes first, since its heir can be the source of a later one.
         for (time, heir, is_from_master) in fetchers.into_iter().sorted() {
             let doubt = match master.filter(|master| is_from_master && *master != heir) {
                 Some(master) => self.peers.get(master).and_then(|trail| trail.doubt),
