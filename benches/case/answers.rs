@@ -1,5 +1,7 @@
 //! Other rules: what they cost and buy, and what it takes to outlive a loss.
 
+use meta0::files::Setup;
+use meta0::review::Wish;
 use meta0::{Level, RebalanceOptions};
 
 use super::{Case, Size, run};
@@ -12,8 +14,10 @@ pub(super) const CASES: [Case; 2] = [
     Case::new("compare-rules", CLUSTERS, |size| {
         let (topology, mapping) = (fixture::cluster(size.services), size.mapping());
         let more = size.rules().with_replicas(size.replicas + 2).unwrap();
-        let [from, to] = [size.rules(), more].map(RebalanceOptions::new);
-        run(move || mapping.compare_rules(&topology, &from, &topology, &to).unwrap())
+        let setup =
+            |rules| Setup::new(topology.clone(), mapping.clone(), RebalanceOptions::new(rules));
+        let [from, to] = [size.rules(), more].map(setup);
+        run(move || from.compare(&to.review(&Wish::rebalance()).unwrap()).unwrap())
     }),
     // Two replicas of a base may be on one site, where one is to be.
     Case::new("outlive-a-site", CLUSTERS, |size| {

@@ -212,7 +212,8 @@ impl Command {
                 drop(black_box(setup.review(&Wish::rebalance())));
             }
             Question::Outlive { losses, level } => {
-                drop(black_box(setup.ways_to_outlive(*level, *losses)));
+                let Setup { topology, mapping, options, .. } = &setup;
+                drop(black_box(mapping.ways_to_outlive(topology, *level, *losses, options)));
             }
             Question::Lose { domain } => lose(setup, domain),
             Question::Grow { host } => grow(setup, host),

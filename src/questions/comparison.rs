@@ -30,8 +30,7 @@ use crate::options::RebalanceOptions;
 use crate::placement::RulesInForce;
 use crate::plan::Plan;
 use crate::planner::RebalanceError;
-use crate::review::ReviewError;
-use crate::review::{Concern, Drawback, Review};
+use crate::review::{Concern, Drawback, Review, ReviewError, Wish};
 use crate::util::serialize_object;
 
 /// A comparison of two sets of rules for one cluster, with a plan for each.
@@ -69,18 +68,22 @@ pub struct Outlook {
     /// The check of the mapping after the plan, with the rules. Drained services count as
     /// unavailable.
     pub report: CheckReport,
-    /// The ways in which the plan is less safe than the current mapping, the worst first. Only the
-    /// questions of a [`Setup`] look for them.
+    /// The ways in which the plan is less safe than the current mapping, the worst first. Empty
+    /// for the repair of a [loss](PrefixMapping::lose), which has no review.
     pub warnings: Vec<Drawback>,
     /// Whether the loss of some domain stops bases only after the plan. This may be no warning.
     pub(super) has_new_loss: bool,
 }
 
-impl PrefixMapping {
-    /// Compares the costs and benefits of two sets of rules.
-    ///
-    /// The result has two [rebalances](PrefixMapping::rebalance) of this mapping: with the old
-    /// options and with the new ones. Each has its own topology: the same services, perhaps with other
+/// The check with the bands of a rebalance.
+fn check(mapping: &PrefixMapping, topology: &Topology, options: &RebalanceOptions) -> CheckReport {
+    let check = CheckOptions::new(options.rules).tolerance(options.tolerance);
+    mapping.check_with_holds(topology, &check, &options.hold)
+}
+
+impl Setup {
+    /// Compares the costs and benefits of two sets of rules. This setup has the old rules, and `new`
+    /// is the review of a rebalance of the same mapping with the new ones. Each has its own
     /// [weights](crate::Service::with_weight).
     ///
     /// # Errors
@@ -95,77 +98,16 @@ impl PrefixMapping {
     /// ```
     #[doc = crate::util::example!(mapping)]
     ///
-    /// let three = RebalanceOptions::new(rules);
-    /// let four = RebalanceOptions::new(Rules::new(4)?);
-    /// let comparison = mapping.compare_rules(&cluster, &three, &cluster, &four)?;
+    /// let three = files::Setup::new(cluster.clone(), mapping.clone(), RebalanceOptions::new(rules));
+    /// let four = files::Setup::new(cluster, mapping, RebalanceOptions::new(Rules::new(4)?));
+    /// let comparison = three.compare(&four.review(&review::Wish::rebalance())?)?;
     /// assert_eq!(comparison.from.map(|outlook| outlook.plan.moves()), Some(0));
     /// assert_eq!(comparison.to.plan.moves(), 16);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    ///
-    /// `s1` gets a disk of five times the size. The old weights need no move. With the new ones, it
-    /// grows from 4 to 10 bases:
-    ///
-    /// ```
-    #[doc = crate::util::example!(hosts)]
-    /// let rules = Rules::new(1)?.cluster_level();
-    /// let digits = Digits::try_from(1)?; // 16 bases, of which each host gets 4
-    /// let mapping = PrefixMapping::bootstrap(&cluster, digits, &BootstrapOptions::new(rules))?;
-    ///
-    /// let options = RebalanceOptions::new(rules);
-    /// let resized = cluster.with_weight("s1", 5.try_into().unwrap())?;
-    /// let comparison = mapping.compare_rules(&cluster, &options, &resized, &options)?;
-    /// assert_eq!(comparison.from.unwrap().plan.moves(), 0);
-    /// assert_eq!(comparison.to.plan.moves(), 6);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub fn compare_rules(
-        &self,
-        from_topology: &Topology,
-        from: &RebalanceOptions,
-        to_topology: &Topology,
-        to: &RebalanceOptions,
-    ) -> Result<Comparison, RebalanceError> {
-        let old = Outlook::new(self, from_topology, from);
-        let new = Outlook::new(self, to_topology, to)?;
-        let old = unless_unsatisfiable(old)?;
-        Ok(Comparison {
-            now: check(self, from_topology, from),
-            anew: new.after_bootstrap(self, to_topology),
-            from: old,
-            to: new,
-        })
-    }
-}
-
-/// The outlook of the old rules, or `None` if the cluster can't satisfy them.
-fn unless_unsatisfiable(
-    outlook: Result<Outlook, RebalanceError>,
-) -> Result<Option<Outlook>, RebalanceError> {
-    match outlook {
-        Ok(outlook) => Ok(Some(outlook)),
-        Err(RebalanceError::Unsatisfiable(_)) => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
-/// The check with the bands of a rebalance.
-fn check(mapping: &PrefixMapping, topology: &Topology, options: &RebalanceOptions) -> CheckReport {
-    let check = CheckOptions::new(options.rules).tolerance(options.tolerance);
-    mapping.check_with_holds(topology, &check, &options.hold)
-}
-
-impl Setup {
-    /// Like [`PrefixMapping::compare_rules`], with the plans of the command line. This setup has the
-    /// old rules, and `new` is the review of the same mapping with the new ones.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`PrefixMapping::compare_rules`].
     pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
         let setup = self.weighed()?;
-        let old = setup.rebalanced().map(|review| Outlook::reviewed(&review));
-        let from = unless_unsatisfiable(old).map_err(ReplaceError::Rebalance)?;
+        let from = Outlook::of_setup(&setup).map_err(ReplaceError::Rebalance)?;
         let to = Outlook::reviewed(new);
         Ok(Comparison {
             now: check(&self.mapping, &setup.topology, &self.options),
@@ -201,15 +143,14 @@ impl fmt::Display for Comparison {
 }
 
 impl Outlook {
-    /// The outlook of a rebalance.
-    pub(crate) fn new(
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        options: &RebalanceOptions,
-    ) -> Result<Self, RebalanceError> {
-        let plan = mapping.rebalance(topology, options)?;
-        let after = mapping.apply(&plan).expect("the plan is for this mapping");
-        Ok(Self::of_plan(plan, &after, topology, options))
+    /// The outlook of a rebalance. `None` if the cluster can't satisfy the rules.
+    pub(super) fn of_setup(setup: &Setup) -> Result<Option<Self>, RebalanceError> {
+        match setup.settle(&Wish::rebalance()) {
+            Ok(review) => Ok(Some(Self::reviewed(&review))),
+            Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_))) => Ok(None),
+            Err(ReplaceError::Rebalance(error)) => Err(error),
+            Err(_) => unreachable!("a rebalance has only its own errors"),
+        }
     }
 
     /// The outlook of a reviewed plan, with its warnings.
@@ -217,11 +158,11 @@ impl Outlook {
         let Review { plan, after, topology, options, .. } = review;
         let warnings = review.warnings().cloned().map(Drawback::without_proposals).collect();
         let has_new_loss = review.find(Concern::QuorumLoss).is_some();
-        Self { warnings, has_new_loss, ..Self::of_plan(plan.clone(), after, topology, options) }
+        Self { warnings, has_new_loss, ..Self::new(plan.clone(), after, topology, options) }
     }
 
     /// The outlook of a plan that leads to the mapping `after`.
-    fn of_plan(
+    pub(super) fn new(
         plan: Plan,
         after: &PrefixMapping,
         topology: &Topology,

@@ -294,7 +294,9 @@ impl PrefixMapping {
                 .tolerance(tolerance)
                 .hold_bases(held_bases)
                 .dead(DeadBases::Leave);
-            Some(Outlook::new(&mapping, &degraded, &repair)?)
+            let plan = mapping.rebalance(&degraded, &repair)?;
+            let after = mapping.apply(&plan).expect("the plan is for this mapping");
+            Some(Outlook::new(plan, &after, &degraded, &repair))
         };
 
         Ok(Loss {

@@ -7,11 +7,11 @@
 //! | [`lose`](crate::PrefixMapping::lose), [`worst_losses`](crate::PrefixMapping::worst_losses) | the effects of a loss, and its repair; the worst losses |
 //! | [`rolling_restart`](crate::PrefixMapping::rolling_restart) | rounds in which services can restart while every base keeps its quorum |
 //! | [`ways_to_outlive`](crate::PrefixMapping::ways_to_outlive) | the smallest changes with which every base survives a loss |
-//! | [`compare_rules`](crate::PrefixMapping::compare_rules) | the costs and benefits of other rules |
 //! | [`rebalance_curve`](crate::PrefixMapping::rebalance_curve) | the best result for each number of moves |
 //! | [`explain_base`](crate::PrefixMapping::explain_base), [`explain_load`](crate::PrefixMapping::explain_load) | why a base is on its services; why a service or domain has its load |
 //!
-//! A [`Scenario`] plays a series of events. The [guide](crate::guide::questions) has an example of
+//! [`Setup::compare`](crate::files::Setup::compare) has the costs and benefits of other rules, and
+//! a [`Scenario`] plays a series of events. The [guide](crate::guide::questions) has an example of
 //! each question.
 
 mod comparison;

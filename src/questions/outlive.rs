@@ -35,13 +35,11 @@ use serde::Serialize;
 use crate::cluster::{Level, MinDist, Rules, Topology};
 use crate::files::Setup;
 use crate::mapping::PrefixMapping;
-use crate::operations::ReplaceError;
 use crate::options::RebalanceOptions;
 use crate::placement::Addition;
 use crate::planner::RebalanceError;
 use crate::proof::Goal;
 use crate::questions::comparison::Outlook;
-use crate::review::ReviewError;
 use crate::review::{Concern, Exposure};
 
 type NamedCaps = BTreeMap<Box<str>, NonZeroU16>;
@@ -49,7 +47,7 @@ type NamedCaps = BTreeMap<Box<str>, NonZeroU16>;
 /// A change with which every base survives a loss.
 ///
 /// Prints as an [`Outlook`] with the new services. Serializes as an outlook with the key
-/// `additions`, and `at_most_in` if it [raises named caps](Setup::ways_to_outlive).
+/// `additions`, and `at_most_in` if it [raises named caps](PrefixMapping::ways_to_outlive).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Way {
     additions: Vec<Addition>,
@@ -146,26 +144,6 @@ impl Failure {
     }
 }
 
-impl Setup {
-    /// Like [`PrefixMapping::ways_to_outlive`], with the plans of the command line.
-    ///
-    /// # Errors
-    ///
-    /// The errors of a rebalance, except unsatisfiable rules.
-    pub fn ways_to_outlive(&self, level: Level, losses: u16) -> Result<Vec<Way>, ReviewError> {
-        let setup = self.weighed()?;
-        let plan = |topology: &Topology, options: &RebalanceOptions| {
-            let mut changed = Self::clone(&setup);
-            changed.topology = topology.clone();
-            changed.options = options.clone();
-            Ok(Outlook::reviewed(&changed.rebalanced()?))
-        };
-        let failure = Failure { level, losses };
-        let ways = self.mapping.find_ways(&setup.topology, failure, &setup.current_options(), plan);
-        Ok(ways.map_err(ReplaceError::Rebalance)?)
-    }
-}
-
 impl PrefixMapping {
     /// Finds the smallest changes with which every base keeps its quorum if any `losses` domains of
     /// a level fail.
@@ -174,8 +152,8 @@ impl PrefixMapping {
     /// their warnings. Exception: a way comes last if it raises a cap, and its result survives fewer
     /// losses than the mapping does now.
     ///
-    /// The plan of each way is that of [`PrefixMapping::rebalance`], with the rules of the way and
-    /// all other options as given. New services are [like those of the cluster](Addition::planned).
+    /// The plan of each way is that of a [review](Setup::review) of a rebalance, with the rules of the way
+    /// and all other options as given. New services are [like those of the cluster](Addition::planned).
     ///
     /// The caps of named domains grow with the replicas, if that saves new services. So to follow a way,
     /// take its rules and the [caps of its plan](crate::Plan::at_most).
@@ -209,20 +187,11 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
-        self.find_ways(topology, Failure { level, losses }, options, |topology, options| {
-            Outlook::new(self, topology, options)
-        })
-    }
-
-    /// Plans each candidate with `plan`, and returns those that work, the cheapest first.
-    fn find_ways(
-        &self,
-        topology: &Topology,
-        failure: Failure,
-
-        options: &RebalanceOptions,
-        plan: impl Fn(&Topology, &RebalanceOptions) -> Result<Outlook, RebalanceError>,
-    ) -> Result<Vec<Way>, RebalanceError> {
+        let failure = Failure { level, losses };
+        let mut setup = Setup::new(topology.clone(), self.clone(), options.clone());
+        // Each way states its replicas.
+        setup.states_replicas = true;
+        let options = &setup.options.clone();
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();
         let target = topology.drained(&drained);
@@ -247,11 +216,9 @@ impl PrefixMapping {
 
                 let Some(larger) = topology.with_additions(&additions) else { continue };
                 let rules = self.fewest_rules(&larger, rules, options, failure);
-                let outlook = match plan(&larger, &options.clone().rules(rules)) {
-                    Ok(outlook) => outlook,
-                    Err(RebalanceError::Unsatisfiable(_)) => continue,
-                    Err(error) => return Err(error),
-                };
+                setup.topology = larger.clone();
+                setup.options = options.clone().rules(rules);
+                let Some(outlook) = Outlook::of_setup(&setup)? else { continue };
                 // With held services or bases, the plan may not make every base survive.
                 if self.survives(&outlook, &larger, failure) {
                     placed.push(Way { additions, at_most_in: named_caps.clone(), outlook });

@@ -8,7 +8,6 @@ use crate::cluster::{InputError, Tolerance, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::ReplaceError;
-use crate::planner::RebalanceError;
 
 impl RulesFile {
     /// Makes the first mapping for the JSON of a list of services, as `meta0 bootstrap --rules`
@@ -27,9 +26,8 @@ impl RulesFile {
 }
 
 impl Setup {
-    /// The mistakes of a [review](Setup::review), without planning. A review has them too.
-    #[must_use]
-    pub fn mistakes(&self, wish: &Wish) -> Vec<Mistake> {
+    /// The [mistakes](PrefixMapping::mistakes) that matter for a wish, and those of the wish itself.
+    fn mistakes_for(&self, wish: &Wish) -> Vec<Mistake> {
         let mut mistakes = Vec::new();
         if !wish.is_bootstrap() {
             // The review reports a wrong name as an error.
@@ -57,6 +55,7 @@ impl Setup {
         let mut options = case.options.clone().drain(case.wish.leaving());
         // A dead base is no mistake if it stays as it is anyway.
         options.hold_bases = case.mapping.dead_bases(&case.topology);
+        options.immovable_bases.clear();
         options.hold_bases.retain(|base| held.contains(base) || !may_change(base));
 
         let mut mistakes = case.mapping.mistakes(&case.topology, &options);
@@ -69,8 +68,10 @@ impl Setup {
         mistakes
     }
 
-    /// Whether the setup shows that a property of the mapping is no mistake.
-    fn explains(&self, mistake: &Mistake) -> bool {
+    /// Whether the setup shows that one of the [mistakes](PrefixMapping::mistakes) of its mapping is
+    /// meant, as when it states another number of replicas. A review leaves such mistakes out.
+    #[must_use]
+    pub fn explains(&self, mistake: &Mistake) -> bool {
         match mistake {
             Mistake::OtherReplicas { replicas, .. } => {
                 // A half-changed base has one replica more.
@@ -95,7 +96,7 @@ impl Setup {
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
         let setup = self.weighed().map_err(Refusal::new)?;
-        let mistakes = setup.mistakes(wish);
+        let mistakes = setup.mistakes_for(wish);
         let result = match setup.resolve(wish) {
             Ok(wish) => setup.with_case(wish, |case| {
                 let emptied = [case.wish.emptied(), &case.options.drain].concat();
@@ -109,13 +110,6 @@ impl Setup {
             Ok(review) => Ok(review.with_mistakes(&mistakes)),
             Err(refusal) => Err(Box::new(refusal.with_mistakes(&mistakes))),
         }
-    }
-
-    pub(crate) fn rebalanced(&self) -> Result<Review, RebalanceError> {
-        self.settle(&Wish::rebalance()).map_err(|error| match error {
-            ReplaceError::Rebalance(error) => error,
-            _ => unreachable!("a rebalance has only its own errors"),
-        })
     }
 
     /// A review without mistakes, advice, the warnings about locations, and the drawbacks that don't

@@ -102,10 +102,10 @@ fn an_ignored_setting_is_a_mistake() {
     let mut setup = three_racks();
     let is_ignored =
         |mistakes: Vec<Mistake>| matches!(mistakes[..], [Mistake::IgnoredSetting { .. }]);
-    assert!(is_ignored(setup.mistakes(&Wish::rebalance().bases([]))));
+    assert!(is_ignored(setup.review(&Wish::rebalance().bases([])).unwrap().mistakes));
     setup.options = setup.options.max_moves(1);
-    assert!(is_ignored(setup.mistakes(&Wish::decommission(["s1"]))));
-    assert_eq!(setup.mistakes(&Wish::rebalance()), []);
+    assert!(is_ignored(setup.review(&Wish::decommission(["s1"])).unwrap().mistakes));
+    assert_eq!(setup.review(&Wish::rebalance()).unwrap().mistakes, []);
 }
 
 #[test]

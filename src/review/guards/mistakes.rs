@@ -199,10 +199,9 @@ impl PrefixMapping {
         if options.dead != DeadBases::Refuse {
             return None;
         }
-        let mut held = options.get_hold_bases().to_vec();
-        held.sort_unstable();
+        let held = options.asked_holds();
         let mut bases = self.dead_bases(topology);
-        bases.retain(|base| held.binary_search(base).is_err());
+        bases.retain(|base| !held.contains(base));
         (!bases.is_empty()).then_some(Mistake::DeadBases { bases })
     }
 }

@@ -1,10 +1,9 @@
-//! `compare_rules` has the plans of plain rebalances, and a valid mapping survives the losses that
+//! A comparison has the plans of two reviews, and a valid mapping survives the losses that
 //! its rules guarantee.
 
-use meta0::questions::Comparison;
-use meta0::{
-    BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, RebalanceError, RebalanceOptions,
-};
+use meta0::files::Setup;
+use meta0::review::Wish;
+use meta0::{BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{self, digits, rebalancing, topology};
@@ -19,42 +18,29 @@ fn a_comparison_has_the_plans_of_both_rules() {
         let new_rules = Instance::any(seed + 1, Size::SMALL).rules;
         let old_options = rebalancing(*rules).drain(instance.some_services());
         let new_options = rebalancing(new_rules).tolerance(*tolerance);
-        let new_plan = mapping.rebalance(topology, &new_options);
-        let comparison = match mapping.compare_rules(topology, &old_options, topology, &new_options)
-        {
-            Ok(comparison) => comparison,
-            Err(error) => {
-                assert_eq!(Err(error), new_plan);
-                refused += 1;
-                return;
-            }
-        };
+        let setup = |options| Setup::new(topology.clone(), mapping.clone(), options);
+        let old = setup(old_options);
+        let Ok(review) = setup(new_options).review(&Wish::rebalance()) else { return };
+        let comparison = old.compare(&review).unwrap();
+        assert_eq!(comparison.to.plan, review.plan);
+        let old_plan = old.review(&Wish::rebalance()).ok().map(|review| review.plan);
+        assert_eq!(comparison.from.map(|outlook| outlook.plan), old_plan);
+        refused += usize::from(old_plan.is_none());
 
-        let new_plan = new_plan.unwrap();
-        assert_eq!(comparison.to.plan, new_plan);
-        let after = mapping.apply(&new_plan).unwrap();
-        judge::assert_valid_and_balanced(&after, topology, new_rules, *tolerance);
+        // A review leaves out the bases that OpenIO can't move.
+        if !review.options.get_hold_bases().is_empty() {
+            return;
+        }
+        judge::assert_valid_and_balanced(&review.after, topology, new_rules, *tolerance);
         assert!(comparison.to.report.is_clean());
-
-        assert_has_old_plan(&comparison, &instance, &old_options);
         if let Some(anew) = comparison.anew {
             assert!(anew.report.is_clean());
-            assert!(anew.plan.moves() >= new_plan.moves());
+            assert!(anew.plan.moves() >= review.plan.moves());
         }
         compared += 1;
     });
     figures::coverage("compared", compared);
     figures::coverage("refused", refused);
-}
-
-/// A comparison has the plan for the old rules, unless the cluster can't satisfy them.
-fn assert_has_old_plan(comparison: &Comparison, instance: &Instance, options: &RebalanceOptions) {
-    let old_plan = instance.mapping.rebalance(&instance.topology, options);
-    match (comparison.from.clone(), old_plan) {
-        (Some(outlook), Ok(plan)) => assert_eq!(outlook.plan, plan),
-        (None, Err(RebalanceError::Unsatisfiable(_))) => {}
-        other => panic!("{other:?}"),
-    }
 }
 
 #[test]
@@ -84,10 +70,9 @@ fn replicas_in_different_racks_survive_the_loss_of_a_rack() {
     let options = BootstrapOptions::new(rules);
     let mapping = PrefixMapping::bootstrap(&topology, digits(1), &options).unwrap();
 
-    let hosts_apart = rebalancing(rules);
-    let racks_apart = rebalancing(rules.min_dist(MinDist::RACK));
-    let comparison =
-        mapping.compare_rules(&topology, &hosts_apart, &topology, &racks_apart).unwrap();
+    let setup = |rules| Setup::new(topology.clone(), mapping.clone(), rebalancing(rules));
+    let racks_apart = setup(rules.min_dist(MinDist::RACK)).review(&Wish::rebalance()).unwrap();
+    let comparison = setup(rules).compare(&racks_apart).unwrap();
 
     // The levels are site, rack, host and volume.
     let [old_rules, new_rules] = comparison.rules();

@@ -239,7 +239,8 @@ fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
     assert_eq!(review.approved_plan().unwrap().moves(), 12);
 
     setup.states_digits = false;
-    assert!(matches!(setup.mistakes(&Wish::rebalance())[..], [Mistake::FewerDigits { .. }]));
+    let mistakes = setup.review(&Wish::rebalance()).unwrap().mistakes;
+    assert!(matches!(mistakes[..], [Mistake::FewerDigits { .. }]));
 }
 
 #[test]

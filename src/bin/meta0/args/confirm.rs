@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
 use meta0::reports::BreachKind;
-use meta0::review::{Mistake, Wish};
+use meta0::review::Mistake;
 use meta0::{
     Base, DeadBases, Digits, Level, MissingBases, PrefixMapping, RebalanceOptions, Rules, Topology,
 };
@@ -128,7 +128,8 @@ impl ConfirmArgs {
     /// Like [`Self::warnings`], for a question that can change every base. Fails if the mapping
     /// contradicts the default number of replicas, since each figure would be wrong.
     pub(crate) fn inspect(self, setup: &Setup) -> Result<Vec<Note>, Failure> {
-        let mistakes = setup.mistakes(&Wish::rebalance());
+        let mut mistakes = setup.mapping.mistakes(&setup.topology, &setup.options);
+        mistakes.retain(|mistake| !setup.explains(mistake));
         let warnings = self.warnings(setup, &mistakes);
         if mistakes.iter().any(|mistake| matches!(mistake, Mistake::OtherReplicas { .. })) {
             reject(&warnings)?;

@@ -60,8 +60,8 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let rules = options.get_rules();
     require_level(cluster, args.lost)?;
 
-    let ways = setup
-        .ways_to_outlive(args.lost, args.losses)
+    let ways = mapping
+        .ways_to_outlive(cluster, args.lost, args.losses, options)
         .map_err(|error| Failure::because("no answer", &error))?;
     let target = rule_args.restrict(cluster, Some(mapping))?;
     let obstacle = obstacle(&target, options, args.losses);
