@@ -1,6 +1,5 @@
 //! The heap that each operation takes beyond its input and its output stays
 //! within the limit that its documentation gives. That of a reader follows the size of the job.
-#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 #[path = "../benches/case/mod.rs"]
 mod case;

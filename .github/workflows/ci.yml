@@ -16,11 +16,13 @@ jobs:
     runs-on: ubuntu-latest
     # The scripts install their tools with apt-get, which needs root and Debian's Chromium.
     # The version is fixed, since each new Clippy has new warnings.
-    container: rust:1.95
+    container: rust:1.100
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
       - run: rustup component add clippy rustfmt
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: .ci/run
 
   readme:
@@ -31,7 +33,7 @@ jobs:
           - { os: macos-latest, rust: stable }
           - { os: windows-latest, rust: stable }
           # The `rust-version` of Cargo.toml.
-          - { os: ubuntu-latest, rust: "1.88" }
+          - { os: ubuntu-latest, rust: "1.100" }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     env:
@@ -44,7 +46,7 @@ jobs:
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    container: rust:1.95
+    container: rust:1.100
     timeout-minutes: 360
     strategy:
       fail-fast: false
@@ -55,12 +57,14 @@ jobs:
       META0_SEED: ${{ matrix.seed }}
     steps:
       - uses: actions/checkout@v7
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: .ci/deep
 
   search:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    container: rust:1.95
+    container: rust:1.100
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v7

@@ -117,7 +117,6 @@ impl Digits {
     }
 
     /// All bases, in ascending order.
-    #[must_use]
     pub fn bases(self) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {
         #[expect(clippy::cast_possible_truncation, reason = "below 65,536")]
         (0..self.count()).map(move |index| Base { digits: self, index: index as u16 })
@@ -242,7 +241,6 @@ impl Base {
     }
 
     /// All prefixes, in ascending order.
-    #[must_use]
     pub fn prefixes(self) -> impl DoubleEndedIterator<Item = Prefix> + ExactSizeIterator + Clone {
         let first = self.index() * self.digits.siblings();
         #[expect(clippy::cast_possible_truncation, reason = "below 65,536 by construction")]
@@ -295,7 +293,6 @@ pub fn generate_prefixes(
 }
 
 /// All bases, in ascending order. Each prints as its short name. The same as [`Digits::bases`].
-#[must_use]
 pub fn generate_short_prefixes(
     digits: Digits,
 ) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {
@@ -326,7 +323,6 @@ pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
 /// assert_eq!(generate_short_prefixes(digits).nth(0xBEE), Some(prefix_to_base(prefix, digits)));
 /// # Ok::<(), meta0::parts::PrefixError>(())
 /// ```
-#[must_use]
 pub fn prefix_siblings(
     prefix: Prefix,
     digits: Digits,

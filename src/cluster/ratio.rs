@@ -168,7 +168,7 @@ impl Ratio {
     fn rounded(self) -> Self {
         let (whole, rest) = self.split();
         // Both terms of the rest are cut to 96 bits, which leaves room for the shift by 32.
-        let denominator_bits = u128::BITS - rest.denominator.leading_zeros();
+        let denominator_bits = rest.denominator.bit_width();
         let excess_bits = denominator_bits.saturating_sub(96);
         let numerator = rest.numerator >> excess_bits;
         let denominator = rest.denominator >> excess_bits;

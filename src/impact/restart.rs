@@ -60,7 +60,6 @@ impl RollingRestart {
     /// The domains of each round, ascending by location.
     ///
     /// The services of a round can be down together, after those of the previous round are back.
-    #[must_use]
     pub fn rounds(
         &self,
     ) -> impl ExactSizeIterator<Item = impl ExactSizeIterator<Item = &str> + Clone> + Clone {

@@ -22,7 +22,6 @@ impl Plan {
     /// assert_eq!(changes, [(Some("s2"), Some("s4"))]);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    #[must_use]
     pub fn changes(
         &self,
     ) -> impl DoubleEndedIterator<Item = Change<'_>> + ExactSizeIterator + Clone {
@@ -119,7 +118,6 @@ impl Plan {
     /// assert!(plan.changed_bases().eq(mapping.managed_bases("s4")));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    #[must_use]
     pub fn changed_bases(
         &self,
     ) -> impl DoubleEndedIterator<Item = Base> + ExactSizeIterator + Clone {

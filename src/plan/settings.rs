@@ -85,21 +85,18 @@ impl Plan {
     ///
     /// Lists the services with a weight other than 1, by address, ascending. Empty if all services
     /// had the same weight, and for a plan without a [goal](Plan::goal).
-    #[must_use]
     pub fn weights(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU16)> + Clone {
         self.settings.weights.iter().map(|(address, weight)| (&**address, *weight))
     }
 
     /// The [maximum loads](Service::with_max_load) that the plan was made for, by address,
     /// ascending. Empty for a plan without a [goal](Plan::goal).
-    #[must_use]
     pub fn max_loads(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU32)> + Clone {
         self.settings.max_loads.iter().map(|(address, max_load)| (&**address, *max_load))
     }
 
     /// The [caps of single domains](Topology::with_at_most) that the plan was made for, by name,
     /// ascending. Empty for a plan without a [goal](Plan::goal).
-    #[must_use]
     pub fn at_most(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU16)> + Clone {
         self.settings.caps.iter().map(|(name, cap)| (&**name, *cap))
     }

@@ -14,7 +14,6 @@ impl Plan {
     /// A rebalance, a decommission and [`Plan::rest_on`] find these bases. For other plans,
     /// [`Plan::starting_on`] does. If their services are back before the plan begins, use
     /// `rest_on`: the bases are copied then, and no old copy is kept.
-    #[must_use]
     pub fn starting_empty(&self) -> impl ExactSizeIterator<Item = Base> + Clone {
         self.starting_empty.iter().map(|&base| self.base(base))
     }

@@ -38,7 +38,6 @@ impl Plan {
 
     /// The service IDs that the mapping named when the plan was made, each with the address that
     /// the plan uses instead; ascending. The plan also applies to a mapping with these IDs.
-    #[must_use]
     pub fn replaced_names(&self) -> impl ExactSizeIterator<Item = (&str, &str)> + Clone {
         self.aliases.iter().map(|(name, address)| (&**name, &**address))
     }

@@ -71,7 +71,6 @@ pub struct Wave<'a> {
 
 impl<'a> Wave<'a> {
     /// The changes of the wave, ascending by base. There is at least one.
-    #[must_use]
     pub fn changes(
         &self,
     ) -> impl DoubleEndedIterator<Item = Change<'a>> + ExactSizeIterator + Clone + use<'a> {
@@ -107,7 +106,6 @@ impl Plan {
     /// assert!(plan.waves().map(|wave| wave.len()).eq([4, 4, 1]));
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    #[must_use]
     pub fn waves(&self) -> impl DoubleEndedIterator<Item = Wave<'_>> + ExactSizeIterator + Clone {
         (0..self.ends.len()).map(|wave| self.wave_at(wave))
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use crate::cluster::{Base, Digits, unknown_names};
 use crate::mapping::write_other_digits;
 use crate::placement::Unsatisfiable;
-use crate::util::{Limit, Shown, Written, plural};
+use crate::util::{Limit, Shown, plural};
 
 /// The reason why there is no plan.
 ///
@@ -35,7 +35,7 @@ pub enum RebalanceError {
     },
     /// A name has two meanings: a service, or a name that only the mapping has, and a location of
     /// other services.
-    #[error("{}", Written(|f| write_ambiguous(f, service, address.as_deref(), *located)))]
+    #[error("{}", fmt::from_fn(|f| write_ambiguous(f, service, address.as_deref(), *located)))]
     AmbiguousService {
         /// The name.
         service: String,
@@ -52,7 +52,7 @@ pub enum RebalanceError {
         service: String,
     },
     /// A held base has another number of digits than the mapping.
-    #[error("{}", Written(|f| write_other_digits(f, *base, *digits)))]
+    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,
@@ -60,7 +60,7 @@ pub enum RebalanceError {
         digits: Digits,
     },
     /// The mapping and the topology together have too many names.
-    #[error("{}", Written(|f| write_too_many_names(f, *count)))]
+    #[error("{}", fmt::from_fn(|f| write_too_many_names(f, *count)))]
     TooManyNames {
         /// The number of names.
         count: usize,

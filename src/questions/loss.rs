@@ -274,6 +274,7 @@ impl PrefixMapping {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[doc(alias = "simulate")]
+    #[expect(clippy::missing_panics_doc, reason = "a plan applies to its own mapping")]
     pub fn lose(
         &self,
         topology: &Topology,

@@ -24,7 +24,7 @@ impl Plan {
         // A case panics on a plan whose changes don't fit, so this is checked first.
         drop(mapping.apply(self)?);
         let rules = self.goal().map(Goal::rules);
-        let tolerance = self.goal().map(Goal::tolerance).unwrap_or_default();
+        let tolerance = self.goal().map_or_default(Goal::tolerance);
         let drained: Vec<_> = self.drained().map(str::to_owned).collect();
         let case = Case {
             mapping: &mapping,

@@ -58,7 +58,7 @@ fn a_new_loss_is_a_warning_and_its_advice_removes_it() {
     let advice = &review.advice[0];
     assert_eq!(advice.drawback.as_ref(), review.find(Concern::LooseCap));
     assert!(matches!(advice.proposal.settings[..], [Setting::AtMost(..)]));
-    assert!(advice.risks.is_empty());
+    assert_eq!(advice.risks, []);
     assert!(advice.review.approved_plan().is_ok());
 }
 
@@ -89,7 +89,7 @@ fn advice_has_the_mistakes_of_its_input() {
     let mut setup = three_racks_with_loose_cap();
     setup.topology = Topology::new(setup.topology.services()[1..].to_vec()).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
-    assert!(!review.mistakes.is_empty());
+    assert_ne!(review.mistakes, []);
     assert!(!review.advice.is_empty());
     for advice in &review.advice {
         assert_eq!(advice.review.mistakes, review.mistakes);

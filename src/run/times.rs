@@ -75,7 +75,7 @@ pub(super) const COMPARISON_AGE: Duration = Duration::from_secs(2);
 pub(super) const ASSIGNMENT_AGE: Duration = Duration::from_secs(60);
 
 /// The time for which the mark of a run holds. A link can delay a renewal, and clocks differ.
-pub(super) const MARK_LIFETIME: Duration = Duration::from_secs(5 * 60);
+pub(super) const MARK_LIFETIME: Duration = Duration::from_mins(5);
 
 /// The time after which a run renews its mark. Several renewals can fail before the mark expires.
 pub(super) const MARK_RENEWAL: Duration = Duration::from_secs(60);

@@ -27,7 +27,5 @@ pub(crate) use lookup::Lookup;
 pub(crate) use scalar::Scalar;
 #[cfg(feature = "review")]
 pub(crate) use scalar::flat;
-pub(crate) use text::{
-    Listed, Shown, Written, first_few, lower_case, padded, read_whole, read_word,
-};
+pub(crate) use text::{Listed, Shown, first_few, lower_case, padded, read_whole, read_word};
 pub(crate) use uncompared::Uncompared;

@@ -122,15 +122,6 @@ impl fmt::Display for Shown<'_> {
     }
 }
 
-/// Prints what a function writes. `fmt::from_fn` needs Rust 1.93.
-pub(crate) struct Written<F: Fn(&mut fmt::Formatter<'_>) -> fmt::Result>(pub(crate) F);
-
-impl<F: Fn(&mut fmt::Formatter<'_>) -> fmt::Result> fmt::Display for Written<F> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0(f)
-    }
-}
-
 /// Prints a short value with the width of its format, such as `{:<24}`.
 pub(crate) fn padded(f: &mut fmt::Formatter<'_>, text: fmt::Arguments<'_>) -> fmt::Result {
     // Only padding and truncating need the text as a string, which takes an allocation.

@@ -1,5 +1,4 @@
 //! The program, with files as its input. `tests/runs/cli/` has the commands that contact a namespace.
-#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 mod guards;
 mod hints;

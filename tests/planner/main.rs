@@ -1,6 +1,5 @@
 //! Properties of the planner. Start with the four operations, in the files beside this one.
 //! `instance/` draws their random clusters, and `judges/` judges their results.
-#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 mod bootstrap;
 mod check;

@@ -1,5 +1,4 @@
 //! The repository agrees with its documents: modules, public names, fixtures and the README.
-#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 mod architecture;
 mod fixtures;

@@ -1,5 +1,4 @@
 //! How plans are carried out. `namespace` simulates OpenIO, and `carried_out` plays faults against it.
-#![expect(clippy::unwrap_used, reason = "a test that can't go on fails")]
 
 mod carried_out;
 #[cfg(feature = "cli")]

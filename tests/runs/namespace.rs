@@ -433,7 +433,7 @@ impl Namespace {
             let (address, peers) = (self.address(service), self.addresses(*peers));
             let lacks = (database.acknowledged.clone() - writes).len();
             let lacks = if lacks > 0 { format!(" lacks {lacks}") } else { String::new() };
-            let damage = damage.map(|it| format!(" {it:?}")).unwrap_or_default();
+            let damage = damage.map_or_default(|it| format!(" {it:?}"));
             Some(format!("{address}(v{admin}/{users} {peers}{lacks}{damage})"))
         };
         format!(

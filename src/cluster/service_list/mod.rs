@@ -276,7 +276,6 @@ impl ServiceList {
 
     /// The types of the skipped services, ascending by name, with the number of services of each
     /// type.
-    #[must_use]
     pub fn other_types(&self) -> impl ExactSizeIterator<Item = (&str, usize)> {
         self.other_types.iter().map(|(name, &count)| (name.as_str(), count))
     }

@@ -167,7 +167,6 @@ impl Shares {
     }
 
     /// The band of every service, in the order of [`Topology::services`].
-    #[must_use]
     pub fn service_bands(
         &self,
     ) -> impl ExactSizeIterator<Item = Band> + DoubleEndedIterator + Clone + '_ {
@@ -190,7 +189,6 @@ impl Shares {
     }
 
     /// The band of every domain of a level, in the order of [`Topology::domains`].
-    #[must_use]
     pub fn domain_bands(
         &self,
         level: Level,

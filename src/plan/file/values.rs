@@ -209,7 +209,7 @@ impl<T> ByName<T> {
 
     /// Takes the numbers of a key, which may be absent.
     pub(super) fn take(key: &mut Option<Self>) -> impl Iterator<Item = (Box<str>, T)> {
-        let by_name = key.take().map(|Self(by_name)| by_name).unwrap_or_default();
+        let by_name = key.take().map_or_default(|Self(by_name)| by_name);
         by_name.into_iter().map(|(Name(name), number)| (name, number))
     }
 }

@@ -214,7 +214,7 @@ impl<'a> Sequencer<'a> {
         while self.to_add.len() > to_remove.len()
             && let Some(old) = to_remove.pop()
         {
-            let far = self.to_add.iter().position_min_by_key(|&&new| {
+            let far = self.to_add.iter().position_min_by_key(|&new| {
                 let neighbours =
                     self.to_add.iter().filter(|&&other| self.pairing.is_local(new, other));
                 (self.has_local_sender(new), neighbours.count())

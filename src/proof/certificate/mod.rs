@@ -67,7 +67,7 @@ use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
 use crate::placement::{Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
-use crate::util::{Brief, Limit, Shown, Written, debug_struct};
+use crate::util::{Brief, Limit, Shown, debug_struct};
 
 /// The cost of a replica outside the band of a service. `src/planner/flow/mod.rs` proves that these
 /// weights rank the loads of services first, then those of domains, then moves.
@@ -153,7 +153,6 @@ impl Certificate {
     }
 
     /// The domains of a level that have a number other than 0, with this number, ascending by name.
-    #[must_use]
     pub fn domains(
         &self,
         level: Level,
@@ -168,7 +167,6 @@ impl Certificate {
     }
 
     /// The addresses of services that have a number other than 0, with this number, ascending.
-    #[must_use]
     pub fn services(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&str, i64)> + ExactSizeIterator + Clone {
@@ -487,7 +485,7 @@ pub enum CertificateError {
         number: i64,
     },
     /// A base has another number of digits than the mapping.
-    #[error("{}", Written(|f| write_other_digits(f, *base, *digits)))]
+    #[error("{}", fmt::from_fn(|f| write_other_digits(f, *base, *digits)))]
     OtherDigits {
         /// The base.
         base: Base,

@@ -23,6 +23,7 @@ pub struct Outcome {
 
 impl Outcome {
     /// The plans of the round, in the order of their calls.
+    #[must_use]
     pub fn plans(&self) -> &[Plan] {
         &self.plans
     }

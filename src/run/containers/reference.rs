@@ -120,7 +120,7 @@ fn recent_comparison(own: &Containers, found: &Found, asked: Duration) -> Option
 /// Reads the links of a container. A deleted container has none.
 pub(super) async fn show_links(handle: &Handle, id: ContainerId) -> Result<Known, Hindrance> {
     let found = show(handle, id.reference(), "meta2").await?;
-    Ok(found.map(|found| found.known).unwrap_or_default())
+    Ok(found.map_or_default(|found| found.known))
 }
 
 /// Whether a request about a container may still take effect.

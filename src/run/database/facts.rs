@@ -283,7 +283,7 @@ impl Facts {
     }
 
     pub(super) fn history(&self, service: &str) -> History {
-        self.replicas.get(service).map(|replica| replica.history).unwrap_or_default()
+        self.replicas.get(service).map_or_default(|replica| replica.history)
     }
 
     pub(in crate::run) fn content(&self, service: &str) -> Option<&Content> {

@@ -263,7 +263,7 @@ fn every_plan_verifies_with_the_input_that_made_it() {
 
             // `--down` is a part of the input, so the verification needs it too.
             let down = change.split(" --").find(|option| option.starts_with("down "));
-            let down = down.map(|option| format!("--{option}")).unwrap_or_default();
+            let down = down.map_or_default(|option| format!("--{option}"));
             let verdict = report(folder, &format!("plan verify p.json {} {down}", cluster.input));
             assert_eq!(verdict["ok"], true, "{command}: {verdict}");
             verified += 1;

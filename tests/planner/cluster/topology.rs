@@ -84,7 +84,7 @@ fn assert_removes_and_adds(topology: &Topology, service: &Service) {
     assert_eq!(without.with(service.clone()).unwrap(), *topology);
     assert!(topology.with(service.clone()).is_err());
     assert_eq!(topology.without(&[]), *topology);
-    assert!(topology.without(topology.by_location()).services().is_empty());
+    assert_eq!(topology.without(topology.by_location()).services(), []);
 }
 
 /// `name` is the address or the ID of the service.

@@ -133,7 +133,7 @@ fn progress_in(rows: &str) -> Progress {
 fn assert_on_the_way(rows: &str, done: usize) {
     let progress = progress_in(rows);
     assert_eq!(progress.done(), done);
-    assert!(progress.foreign().is_empty());
+    assert_eq!(progress.foreign(), []);
     assert_eq!(progress.is_elsewhere_changed(), Some(false));
 }
 

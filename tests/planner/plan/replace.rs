@@ -107,7 +107,7 @@ fn a_service_is_not_replaced_in_a_base_that_would_then_break_a_rule() {
     plan.verify(&before, &topology).unwrap();
 
     let after = before.apply(&plan).unwrap();
-    assert!(after.bases_without_quorum(&topology).is_empty());
+    assert_eq!(after.bases_without_quorum(&topology), [] as [meta0::Base; 0]);
     assert_eq!(after.count_bases_by_service().find(|(name, _)| *name == "b"), Some(("b", 16)));
 }
 

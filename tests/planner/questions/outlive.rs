@@ -137,7 +137,7 @@ fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     let topology = topology("a=h1.v<16 b=h2.v<8 c=h3.v<8");
     let options = rebalancing(notation::rules(1, 1));
     let ways = filled(1, &["a"], "").ways_to_outlive(&topology, Level::Host, 1, &options).unwrap();
-    assert!(!ways.is_empty());
+    assert_ne!(ways, [] as [meta0::questions::Way; 0]);
 }
 
 const FIVE_HOSTS: &str = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
@@ -256,7 +256,7 @@ fn a_held_base_in_one_rack_prevents_all_ways_unless_it_is_dead() {
 
     let ways = mapping.ways_to_outlive(&cluster, Level::Rack, 1, &options).unwrap();
     let cheapest = ways.first().expect("a base in each rack survives the loss of one");
-    assert!(cheapest.additions().is_empty());
+    assert_eq!(cheapest.additions(), []);
     // Each of the other 15 bases has to move two replicas out of `r1`.
     assert!(moves(cheapest) >= 30);
     let after = mapping.apply(&cheapest.outlook().plan).unwrap();

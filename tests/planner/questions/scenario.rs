@@ -170,7 +170,7 @@ fn a_rack_that_fails_and_returns_leaves_the_mapping_as_it_was() {
     let digest = scenario.mapping().digest();
 
     let outage = scenario.play(&Round::new().lose(["r1"])).unwrap();
-    assert!(outage.plans().is_empty());
+    assert_eq!(outage.plans(), []);
     assert!(outage.report().without_quorum() > 0);
 
     let recovery = scenario.play(&Round::new().bring_back(["r1"])).unwrap();

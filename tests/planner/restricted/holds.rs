@@ -263,6 +263,6 @@ fn a_second_plan_is_empty_if_a_repair_beside_a_hold_has_changed_balanced_loads()
     let rules = rules(4, 2).level(Level::Volume).degradation(1).unwrap().spread(true);
     let options = rebalancing(rules).tolerance("20%".parse().unwrap()).hold(["d"]);
     let after = rebalanced(&before, &topology, &options);
-    assert!(after != before);
+    assert_ne!(after, before);
     assert!(after.rebalance(&topology, &options).unwrap().is_empty());
 }

@@ -57,7 +57,7 @@ fn a_limit_deletes_no_live_copy_beside_one_that_is_held_and_down() {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         assert_eq!(plan.moves(), max_moves);
         assert_eq!(plan.removals(), 0);
-        assert!(mapping.apply(&plan).unwrap().dead_bases(&topology).is_empty());
+        assert_eq!(mapping.apply(&plan).unwrap().dead_bases(&topology), [] as [meta0::Base; 0]);
     }
 }
 

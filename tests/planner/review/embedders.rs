@@ -94,7 +94,7 @@ fn dead_bases_keep_their_services_after_an_edit() {
     setup.options = options();
     let is_dead = |base: &_| setup.mapping.services_of(*base).all(|name| name.ends_with('1'));
     let dead = digits(2).bases().filter(is_dead).collect_vec();
-    assert!(!dead.is_empty());
+    assert_ne!(dead, [] as [meta0::Base; 0]);
 
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert!(review.plan.changed_bases().all(|base| !dead.contains(&base)));

@@ -34,7 +34,7 @@ fn disturbed(
     namespace.reference(base(0)).deletion = Some(deletion);
     let mut runs = Runs::of([moving("a:1", Some("d:1"))]);
     player.drive(&mut runs, incidents).unwrap();
-    player.pass(Duration::from_secs(2 * 60)).unwrap();
+    player.pass(Duration::from_mins(2)).unwrap();
     // A move on an older release has fewer requests, and can end before the deletion begins.
     while player.stage.namespace.reference(base(0)).deletion.is_some() {
         player.stage.namespace.advance_deletions();

@@ -266,7 +266,7 @@ fn a_single_replica_that_its_copy_has_emptied_is_stuck_until_it_is_repaired() {
         let file = namespace.renamed(base, 0).unwrap().clone();
         namespace.restore_files(base, namespace.row(base), &file);
         complete(&mut player, options().repaired(true), false);
-        assert!(player.stage.namespace.leftovers(base).is_empty());
+        assert_eq!(player.stage.namespace.leftovers(base), [] as [&String; 0]);
     }
 }
 

@@ -154,7 +154,7 @@ impl Operator<'_> {
     /// Fails if the last run made no progress for longer than the manual allows. The times of the
     /// databases add up, since a run may handle them one after the other.
     pub(super) fn judge_time(&self, databases: usize, leg: &Leg) -> Verdict<()> {
-        let per_database = self.patience() + Duration::from_secs(4 * 60) + CALLER_TIMEOUT;
+        let per_database = self.patience() + Duration::from_mins(4) + CALLER_TIMEOUT;
         let mut allowed = per_database * u32::try_from(databases).unwrap();
         for (_, incident) in &leg.incidents {
             if let Incident::Stall(seconds) = *incident {

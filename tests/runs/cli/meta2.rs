@@ -53,7 +53,7 @@ impl Lab {
         command
             .current_dir(&self.folder)
             .env("META0_RULES", "rules.json")
-            .timeout(Duration::from_secs(2 * 60));
+            .timeout(Duration::from_mins(2));
         command
     }
 

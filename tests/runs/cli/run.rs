@@ -117,7 +117,7 @@ impl Lab {
 
     fn meta0(&self, arguments: &str) -> assert_cmd::Command {
         let mut command = meta0(&confirmed(arguments));
-        command.current_dir(self.path()).timeout(Duration::from_secs(2 * 60));
+        command.current_dir(self.path()).timeout(Duration::from_mins(2));
         command
     }
 

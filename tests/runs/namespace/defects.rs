@@ -13,7 +13,7 @@ use super::set::{Id, Set};
 use super::settings::Release;
 
 /// Longer than any schedule.
-pub(crate) const FOREVER: Duration = Duration::from_secs(1000 * 3600);
+pub(crate) const FOREVER: Duration = Duration::from_hours(1000);
 
 /// The time after which a caller gives up a flush.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(8);

@@ -109,7 +109,7 @@ impl Failure {
 
     /// The text of the first error.
     pub(crate) fn reason(&self) -> String {
-        self.problems.first().map(Note::sentence).unwrap_or_default()
+        self.problems.first().map_or_default(Note::sentence)
     }
 
     /// Whether the status is 1.

@@ -137,7 +137,7 @@ impl Input {
     /// The failure for a valid list that has no meta1 service.
     fn without_services(&self, list: &ServiceList, notes: &[Note]) -> Failure {
         if list.passed_over() == 0 {
-            let cause = notes.first().map(|note| format!(": {}", note.text)).unwrap_or_default();
+            let cause = notes.first().map_or_default(|note| format!(": {}", note.text));
             let failure = self.rejected(format!("has no services{cause}"));
             return failure.hints(FileKind::SERVICES.source.lines());
         }

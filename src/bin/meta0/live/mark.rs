@@ -6,7 +6,6 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use fs4::FileExt;
 use gethostname::gethostname;
 use meta0::run::RunMark;
 use sha2::{Digest, Sha256};
@@ -63,8 +62,8 @@ pub(crate) fn journal_beside(plan: &Path) -> PathBuf {
 pub(crate) fn is_killed(mark: &RunMark) -> bool {
     let plan = Path::new(&mark.plan);
     let journal = journal_beside(plan);
-    let is_unlocked = journal.is_file()
-        && File::open(journal).is_ok_and(|file| FileExt::try_lock_shared(&file).is_ok());
+    let is_unlocked =
+        journal.is_file() && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok());
     // Another machine can have another plan at the same path.
     is_unlocked && mark.is_same_plan(&own_mark(plan, mark.time))
 }

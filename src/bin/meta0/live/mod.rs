@@ -47,7 +47,7 @@ const PROBES: u16 = 32;
 const FILE_SAMPLE: usize = 4096;
 
 /// The maximum of a time in an option.
-const MAX_DURATION: Duration = Duration::from_secs(24 * 28 * 3600);
+const MAX_DURATION: Duration = Duration::from_hours(672);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
@@ -163,7 +163,7 @@ impl NamespaceArgs {
         if !self.has_given_mapping {
             return Preview::default();
         }
-        self.contacted().map(Namespace::compare_meta0).unwrap_or_default()
+        self.contacted().map_or_default(Namespace::compare_meta0)
     }
 }
 

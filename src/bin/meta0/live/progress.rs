@@ -50,7 +50,7 @@ impl ProgressBar {
         }
         self.last_shown = Instant::now();
 
-        let cause = obstacle().map(|hindrance| format!(": {hindrance}")).unwrap_or_default();
+        let cause = obstacle().map_or_default(|hindrance| format!(": {hindrance}"));
         // While the run waits, its pace so far says nothing about the rest.
         let has_pace = !self.is_stopping && cause.is_empty();
         let pace = if has_pace { Some(self.meter.without_waits) } else { None };

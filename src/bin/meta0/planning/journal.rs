@@ -8,12 +8,11 @@
 //! releases wrote it beside the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Read, Seek, Write};
 use std::iter;
 use std::path::{Path, PathBuf};
 
-use fs4::{FileExt, TryLockError};
 use same_file::is_same_file;
 use serde::Deserialize;
 
@@ -113,7 +112,7 @@ impl Journal {
 impl LockedFile {
     /// Locks a journal. Fails if another process has locked it.
     fn new(file: File, path: PathBuf) -> Result<Self, Failure> {
-        match FileExt::try_lock(&file) {
+        match file.try_lock() {
             Ok(()) => Ok(Self { file, path }),
             Err(TryLockError::Error(error)) => Err(unwritable(&path, &error)),
             Err(TryLockError::WouldBlock) => Err(Failure::new(format!(

@@ -223,7 +223,7 @@ fn short_loads(checks: Checks<'_>) -> String {
     if services.has_misplaced() || (levels.is_empty() && is_worth_a_short_table(&services)) {
         return services.short_text();
     }
-    let table = most_telling_level(&levels).map(Loads::short_text).unwrap_or_default();
+    let table = most_telling_level(&levels).map_or_default(Loads::short_text);
     table + &services.summary(0)
 }
 

@@ -88,8 +88,7 @@ impl Facts<'_> {
         let digits = self.review.plan.digits();
         let origin = if digits == self.rule_args.digits() { "" } else { ", as in the mapping" };
         let bases = plural(digits.count(), "base");
-        let space =
-            self.space.map(|space| format!(", {}", space.summary(None))).unwrap_or_default();
+        let space = self.space.map_or_default(|space| format!(", {}", space.summary(None)));
         format!(
             "{services}{unavailable}, {bases} ({}{origin}){space}",
             plural(digits.get(), "digit")
@@ -163,7 +162,7 @@ impl Facts<'_> {
     /// What the moves of a limited plan achieve, and what is proven about other plans.
     fn budget(&self) -> Vec<String> {
         let budget = self.review.plan.shortfall().and_then(|shortfall| shortfall.budget);
-        let sentences = budget.map(|budget| budget.to_string()).unwrap_or_default();
+        let sentences = budget.map_or_default(|budget| budget.to_string());
         sentences.split_terminator("; ").map(str::to_owned).collect()
     }
 

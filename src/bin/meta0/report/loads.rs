@@ -227,7 +227,7 @@ pub(crate) struct Loads<'a> {
 impl<'a> Loads<'a> {
     /// The domains of a level, in the order of their locations.
     pub(crate) fn for_domains(checks: Checks<'a>, level: Level) -> Self {
-        let before = checks.before.map(|before| before.domain_loads(level)).unwrap_or_default();
+        let before = checks.before.map_or_default(|before| before.domain_loads(level));
         let domains = checks.state.domain_loads(level).iter().enumerate();
         let mut rows: Vec<_> =
             domains.map(|(index, after)| Row::for_domain(before.get(index), after)).collect();

@@ -259,7 +259,7 @@ impl Report<'_> {
         if !args.is_requested() {
             return Ok(());
         }
-        let cluster_sections = self.cluster.as_ref().map(ClusterView::sections).unwrap_or_default();
+        let cluster_sections = self.cluster.as_ref().map_or_default(ClusterView::sections);
         let page = Page::new(self, cluster_sections, args);
         files.add("page", args.html.as_ref(), |out| page.write_html(out))?;
         files.add("picture", args.svg.as_ref(), |out| page.write_svg(out))

@@ -56,7 +56,7 @@ impl Group {
 
     fn change(&self) -> String {
         let name = &self.name;
-        let after = self.after.map(range_text).unwrap_or_default();
+        let after = self.after.map_or_default(range_text);
         match self.before {
             None => format!("{name} gets {after} bases"),
             Some(_) if self.before == self.after => format!("{name} keeps {after} bases"),

@@ -203,7 +203,7 @@ fn more_domains_than_there_are_cannot_be_lost() {
     let mapping = PrefixMapping::from_rows(digits(1), rows).unwrap();
     for count in [4, usize::MAX] {
         let answer = mapping.worst_losses(&cluster, &WorstOptions::new(Level::Host, count));
-        assert!(answer.worst().is_empty());
+        assert_eq!(answer.worst(), []);
         assert_eq!(answer.at_most(), 0);
     }
 }

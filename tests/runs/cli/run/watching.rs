@@ -59,7 +59,7 @@ fn an_answer_that_is_not_of_openio_is_explained_and_never_saved() {
 fn the_next_proxy_takes_over_and_the_failing_one_is_reported() {
     let lab = Lab::new();
     let mut hanging = Reply::page(504);
-    hanging.takes = Duration::from_secs(5 * 60);
+    hanging.takes = Duration::from_mins(5);
     for reply in bad_answers().map(|(reply, _)| reply).into_iter().chain([hanging.clone()]) {
         lab.spoil(&[0], "", reply);
         let report = lab.json("check --fail-on proxy", 1);
@@ -78,7 +78,7 @@ fn the_next_proxy_takes_over_and_the_failing_one_is_reported() {
 #[test]
 fn a_command_that_only_reads_has_a_time_limit() {
     let (lab, mut hanging) = (Lab::new(), Reply::page(504));
-    hanging.takes = Duration::from_secs(5 * 60);
+    hanging.takes = Duration::from_mins(5);
     lab.spoil(&[0, 1], "", hanging);
     assert!(complaint(&mut lab.live("check --timeout 200ms"), 2).contains("timeout"));
 }

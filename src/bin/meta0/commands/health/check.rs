@@ -278,7 +278,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let ignored = args.ignored_note();
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
-    let proxies = args.input.rules.live.contacted().map(proxy_notes).unwrap_or_default();
+    let proxies = args.input.rules.live.contacted().map_or_default(proxy_notes);
     let with_holds = args.remove_holds();
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
 
@@ -483,7 +483,7 @@ fn add_service_gauge(
 ) {
     metrics.gauge(gauge);
     for service in check.loads() {
-        let location = service.location.as_ref().map(ToString::to_string).unwrap_or_default();
+        let location = service.location.as_ref().map_or_default(ToString::to_string);
         metrics.sample(&[("service", service.name()), ("location", &location)], value(service));
     }
 }

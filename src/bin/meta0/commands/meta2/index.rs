@@ -76,7 +76,7 @@ impl Round {
         if self == Self::First {
             return Err(failure);
         }
-        failure.print(Detail::All);
+        let _status = failure.print(Detail::All);
         Ok(())
     }
 }
@@ -97,7 +97,7 @@ pub(super) fn run(args: &IndexArgs) -> Result<Verdict, Failure> {
             return Ok(Verdict::DONE);
         }
         if let Err(failure) = args.index_all(Round::Later, start) {
-            failure.print(Detail::All);
+            let _status = failure.print(Detail::All);
         }
     }
 }

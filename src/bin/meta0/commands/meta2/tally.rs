@@ -352,9 +352,9 @@ impl<'a> Tally<'a> {
 
 /// The line of a container in a dry run. These lines are a list for --list.
 fn list_line(handled: &Handled, path: Option<&str>) -> String {
-    let path = path.map(|path| format!("{path}: ")).unwrap_or_default();
-    let name = handled.name.as_ref().map(|name| format!("{name}: ")).unwrap_or_default();
-    let sequence = handled.sequence.map(|number| format!(".{number}")).unwrap_or_default();
+    let path = path.map_or_default(|path| format!("{path}: "));
+    let name = handled.name.as_ref().map_or_default(|name| format!("{name}: "));
+    let sequence = handled.sequence.map_or_default(|number| format!(".{number}"));
     let container = format!("{}{sequence}", handled.container);
     let comment = format!("{path}{name}{}", handled.outcome);
     to_line(&container, &comment)

@@ -78,7 +78,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     let verified =
         plan.verify(&mapping, topology).map_err(|error| not_verified(&error, &cluster.notes))?;
 
-    let options = RebalanceOptions::new(plan.goal().map(Goal::rules).unwrap_or_default());
+    let options = RebalanceOptions::new(plan.goal().map_or_default(Goal::rules));
     let losses = plan.safety(&mapping, topology, &options)?.losses;
     let warnings = plan.warnings(&mapping, topology)?;
     let json = Json { verified, losses };

@@ -335,7 +335,7 @@ impl<'a> Assessment<'a> {
 
     /// The problems, with the hints for the mapping below the first one that is about it.
     fn problem_notes(&self) -> Vec<Note> {
-        let causes = self.outage().map(|outage| outage.notes()).unwrap_or_default();
+        let causes = self.outage().map_or_default(|outage| outage.notes());
         let mut hints = self.repair_hints();
         // To fill a new domain, or to wait until it is ready: these are equal choices.
         let drain = advice_against(self.review, Concern::NewDomain);

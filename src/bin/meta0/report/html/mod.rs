@@ -158,7 +158,7 @@ impl HtmlTable {
         let mut rows: Vec<Vec<_>> =
             table.visible_rows().map(|row| row.into_iter().map(class_and_text).collect()).collect();
 
-        let titles = rows.first().map(Vec::as_slice).unwrap_or_default();
+        let titles = rows.first().map_or_default(Vec::as_slice);
         let minor_column =
             titles.iter().position(|(_, title)| MINOR_TITLES.contains(&title.as_str()));
         if let Some(column) = minor_column {

@@ -301,7 +301,7 @@ fn loss_effect(content: Content<'_>, effects: &LossEffects) -> LossEffect {
 }
 
 fn holds_text(load: u64, noun: &str, band: Option<Band>) -> String {
-    let band = band.map(|band| format!(", band {band}")).unwrap_or_default();
+    let band = band.map_or_default(|band| format!(", band {band}"));
     format!("holds {}{band}", plural(load, noun))
 }
 

@@ -285,11 +285,11 @@ impl Reporter<'_> {
 
     /// Writes a line for each proxy that gets the request of a step.
     fn write_step(&self, out: &mut dyn Write, step: &Step) -> io::Result<()> {
-        let query = step.query().map(|query| format!("?{query}")).unwrap_or_default();
+        let query = step.query().map_or_default(|query| format!("?{query}"));
         let body = if step.kind() == StepKind::Link && !self.args.all {
             format!(" ({}: {})", plural(step.bases().len(), "base"), first_bases(step.bases()))
         } else {
-            step.body().map(|body| format!(" {}", escaped(body))).unwrap_or_default()
+            step.body().map_or_default(|body| format!(" {}", escaped(body)))
         };
         for proxy in self.proxies_for(step) {
             writeln!(out, "{} {proxy}{}{query}{body}", step.method(), step.route())?;

@@ -129,7 +129,7 @@ fn row<T: ToString>(
     }
     let mut cells = vec![Cell::new(title)];
     for value in &values {
-        cells.push(Cell::new(value.as_ref().map(T::to_string).unwrap_or_default()));
+        cells.push(Cell::new(value.as_ref().map_or_default(T::to_string)));
     }
     Some(cells)
 }
