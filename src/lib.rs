@@ -163,10 +163,10 @@ pub mod parts {
     //! names, the words for them, and the errors of invalid values.
 
     pub use crate::cluster::{
-        DecimalWeight, DecimalWeightError, InputError, LoadLevel, LocationError, PREFIXES,
-        PrefixError, Ratio, RatioError, RuleKey, RulesError, ServiceIndex, ServiceList,
-        ServiceListError, ToleranceError, TopologyError, count_prefixes, generate_short_prefixes,
-        prefix_siblings, prefix_to_base, service_label,
+        DecimalWeight, DecimalWeightError, InputError, ListOptions, LoadLevel, LocationError,
+        PREFIXES, PrefixError, Ratio, RatioError, RuleKey, RulesError, ServiceIndex, ServiceList,
+        ServiceListError, Size, ToleranceError, TopologyError, Unit, count_prefixes,
+        generate_short_prefixes, prefix_siblings, prefix_to_base, service_label,
     };
     pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
     pub use crate::util::{Limit, WordError, grouped, plural};

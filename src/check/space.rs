@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use super::{BreachKind, CheckReport, ServiceLoad};
-use crate::cluster::{Ratio, Service, ServiceIndex, Topology};
+use crate::cluster::{Ratio, ServiceIndex, Topology, Unit};
 use crate::util::{grouped, padded, serialize_object};
 
 /// The space that is in use when the first disk is full: the number of replicas divided by the
@@ -13,17 +13,17 @@ use crate::util::{grouped, padded, serialize_object};
 /// equally large. It counts
 /// each replica, so compare different numbers of replicas by their [`room`](Self::room).
 ///
-/// Prints as `4 of 10 TB`, or as `40% of the space` without a [unit](Topology::with_weight_unit).
+/// Prints as `4 of 10 TB`, or as `40% of the space` without a [unit](Topology::weight_unit).
 /// Serializes as an object with the numbers `usable`, `total`, `percent` and `room`, and with `unit`.
 ///
 /// # Examples
 ///
 /// ```
-/// use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, Rules, Service, Topology};
+/// use meta0::{BootstrapOptions, CheckOptions, MissingLocation, PrefixMapping, Rules, Topology};
 ///
-/// let small = Service::new("a", "host1.disk".parse()?).with_weight(2.try_into().unwrap());
-/// let large = Service::new("b", "host2.disk".parse()?).with_weight(8.try_into().unwrap());
-/// let cluster = Topology::new([small, large])?.with_weight_unit("TB");
+/// let list = r#"[{"address": "a", "location": "host1.disk", "size_tb": 2},
+///     {"address": "b", "location": "host2.disk", "size_tb": 8}]"#;
+/// let cluster = Topology::new(meta0::read_services(list, MissingLocation::Refuse)?)?;
 /// let rules = Rules::new(2)?;
 /// let mapping = PrefixMapping::bootstrap(&cluster, 2.try_into()?, &BootstrapOptions::new(rules))?;
 ///
@@ -100,7 +100,7 @@ impl UsableSpace {
             usable: in_unit(replicas * size, load).reduced(),
             total: in_unit(total, 1).reduced(),
             percent: Ratio::wide(100 * replicas * size, load * total).reduced(),
-            unit: topology.services().iter().find_map(Service::weight_unit),
+            unit: topology.weight_unit().map(Unit::name),
             room: in_unit(u128::from(bases) * size, load).reduced(),
             has_sizes: topology.has_sizes(),
         })
@@ -178,6 +178,7 @@ impl Serialize for UsableSpace {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::Service;
 
     #[test]
     fn a_change_of_room_has_words_only_if_the_figures_show_it() {

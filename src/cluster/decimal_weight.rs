@@ -43,6 +43,8 @@ const MAX_ROUNDED_WEIGHT: u128 = 1000;
 pub struct DecimalWeight(u128);
 
 impl DecimalWeight {
+    pub(crate) const ONE: Self = Self(ONE);
+
     /// The weight, if it is a whole number.
     #[must_use]
     pub fn whole(self) -> Option<NonZeroU64> {
@@ -52,10 +54,19 @@ impl DecimalWeight {
         u64::try_from(self.0 / ONE).ok().and_then(NonZeroU64::new)
     }
 
-    /// Whether another weight is more than a thousand times this one, which suggests another unit.
-    #[must_use]
-    pub const fn is_negligible_beside(self, other: Self) -> bool {
-        self.0 < other.0 / 1000
+    /// Whether the weight is at least `factor` times another one.
+    #[cfg(feature = "review")]
+    pub(crate) const fn is_times(self, factor: u128, other: Self) -> bool {
+        self.0 / factor >= other.0
+    }
+
+    /// The weight times a fraction, with 12 decimals: this is exact for whole bytes in TB. `None` if it
+    /// is out of range.
+    pub(super) fn times(self, numerator: u128, denominator: u128) -> Option<Self> {
+        const STEP: u128 = 1_000_000;
+        let steps = (self.0 / STEP).checked_mul(numerator)? / denominator;
+        let is_in_range = steps > 0 && u64::try_from(steps / (ONE / STEP)).is_ok();
+        is_in_range.then(|| Self(steps * STEP))
     }
 
     /// The numerator, and the denominator that all weights have: a power of ten.
@@ -177,7 +188,7 @@ impl<'de> Deserialize<'de> for DecimalWeight {
 }
 
 /// A JSON value as the text that a weight is read from.
-fn decimal_text(value: &Value) -> String {
+pub(super) fn decimal_text(value: &Value) -> String {
     if let Some(text) = value.as_str() {
         return text.trim().to_owned();
     }

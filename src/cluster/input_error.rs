@@ -66,6 +66,14 @@ impl InputError {
         Self { hint: Some(hint.into()), ..self }
     }
 
+    /// The error for a cell that has no size, with the ways out unless it has a better one.
+    pub(crate) fn about_size(&self) -> Self {
+        const WAYS: &str = "write the size of the disk there, give the service a `weight` in the rules, \
+                            or rename the column if it has no sizes of disks";
+        let error = Self::new(format_args!("a size is missing: {}", self.reason));
+        error.with_hint(self.hint.as_deref().unwrap_or(WAYS))
+    }
+
     /// The same error, with the key of the enclosing object before its own. Both can be empty.
     #[must_use]
     pub fn under(self, outer_key: &str) -> Self {

@@ -10,6 +10,7 @@ mod rules;
 mod service;
 mod service_list;
 pub(crate) mod short_names;
+mod size;
 mod tolerance;
 pub(crate) mod topology;
 
@@ -23,7 +24,10 @@ pub use prefix::{
 pub use ratio::{Ratio, RatioError};
 pub use rules::{Rules, RulesError};
 pub use service::{Service, ServiceIndex};
-pub use service_list::{MissingLocation, ServiceList, ServiceListError, read_services};
+pub use service_list::{
+    ListOptions, MissingLocation, ServiceList, ServiceListError, read_services,
+};
+pub use size::{Size, Unit};
 pub use tolerance::{Tolerance, ToleranceError};
 pub use topology::{Domain, Topology, TopologyError};
 
@@ -32,6 +36,6 @@ pub use rules::LoadLevel;
 pub(crate) use rules::{AtMost, CapRule, RuleSet, RulesObject};
 pub(crate) use service::weight;
 #[cfg(feature = "review")]
-pub(crate) use service_list::{Field, Fields};
+pub(crate) use service::{WeightOrigin, scale_weights};
 pub use topology::service_label;
 pub(crate) use topology::{ip_of, unknown_names};

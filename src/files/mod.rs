@@ -2,19 +2,19 @@
 //!
 //! Needs the feature `review`.
 //!
-//! [`RulesFile::apply`] turns rules, a list of services and a mapping into a [`Setup`], which is the
-//! input of a plan. Only the program reads services from CSV or from a table. For such a list,
-//! create each [`Service`](crate::Service), and write the list with serde.
+//! [`RulesFile::setup`] turns rules, a cluster and a mapping into a [`Setup`], which is the input of a
+//! plan. [`RulesFile::apply`] does so for JSON. Only the program splits CSV and tables into cells: give
+//! these to [`ServiceList::from_rows`](crate::parts::ServiceList::from_rows).
 
 mod holds;
 mod rules_file;
 mod setup;
 pub mod with_digits;
 
-pub use rules_file::{Caps, Degradation, DegradationError, RulesFile, Sizes};
+pub use rules_file::{Caps, Degradation, DegradationError, RulesFile};
 pub use setup::Setup;
 
 pub(crate) use rules_file::{
     add_names, level_named, names, read_by_name, texts, truth, unquoted, whole,
 };
-pub(crate) use setup::SeenRun;
+pub(crate) use setup::{SeenRun, read_dump};

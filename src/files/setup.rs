@@ -1,18 +1,17 @@
 //! The input of a plan, and how it is made from files.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use super::rules_file::{RulesFile, Sizes};
-use crate::cluster::{InputError, Topology};
-use crate::mapping::{Naming, PrefixMapping};
+use super::rules_file::RulesFile;
+use crate::cluster::{Digits, InputError, Topology};
+use crate::mapping::{JsonError, Naming, PrefixMapping};
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.
 ///
-/// [`RulesFile::apply`] makes a setup from files. You can edit its fields: each review finds the dead
+/// [`RulesFile::setup`] makes a setup from rules. You can edit its fields: each review finds the dead
 /// bases again, and resolves service IDs.
 ///
 /// # Examples
@@ -51,9 +50,9 @@ use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 pub struct Setup {
     /// The services with their weights and maximum loads, and the caps of single domains.
     ///
-    /// You can assign a topology that lacks these values: each review then takes them from the rules
-    /// file. If the weights are sizes from a list, a new service has no size, and the review fails.
-    /// Then call [`RulesFile::apply`] with the new list.
+    /// You can assign an edit of it, as with services that are down or planned. If a rules file has made
+    /// the setup, and there are such values, a review refuses any other topology, and one that a real
+    /// service has joined: give it to [`RulesFile::setup`] instead.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,
@@ -61,7 +60,13 @@ pub struct Setup {
     /// move: [stuck](PrefixMapping::stuck_bases) ones, and dead and missing ones unless an option lets
     /// them start empty. A review doesn't depend on this.
     pub options: RebalanceOptions,
-    /// The names in the file that the cluster no longer has. They have no effect.
+    /// The names in the file that the cluster no longer has, in ascending order. They have no
+    /// effect, so that a removed host doesn't block the repair of its bases.
+    ///
+    /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
+    /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
+    /// a name. Outside `at_most`, it also counts if it doesn't look misspelled.
+    /// Each name of a pattern counts by itself.
     pub gone: Vec<String>,
     /// The namespace that the file names. Give it to other plans with
     /// [`Plan::with_namespace`](crate::Plan::with_namespace).
@@ -73,19 +78,8 @@ pub struct Setup {
     /// is a [`Mistake`](crate::review::Mistake).
     pub states_digits: bool,
     pub(crate) run: Option<SeenRun>,
-    source: Option<Arc<Source>>,
-}
-
-/// The files from which the topology of a setup has its weights and limits.
-struct Source {
-    file: RulesFile,
-    list: Box<str>,
-}
-
-impl fmt::Debug for Source {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Source").finish_non_exhaustive()
-    }
+    /// The stamp of the topology that the rules have made.
+    stamp: Option<Arc<()>>,
 }
 
 /// The mark of a run in the namespace.
@@ -97,10 +91,7 @@ pub(crate) struct SeenRun {
 }
 
 impl RulesFile {
-    /// Applies all keys of the file to the JSON of a list of services and of a mapping.
-    /// [`Setup::review`] then has the plan that `meta0 rebalance --rules` makes.
-    ///
-    /// Digits, replicas and weights that the file doesn't state come from these inputs.
+    /// Reads the JSON of a list of services and of a mapping, and makes their [setup](Self::setup).
     ///
     /// # Errors
     ///
@@ -124,60 +115,106 @@ impl RulesFile {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn apply(&self, services: &str, mapping: &str) -> Result<Setup, InputError> {
-        self.check_limits()?;
-        let mut file = self.clone();
-        let cluster = file.read_cluster(services)?;
-        let mapping = file.read_mapping(mapping, &cluster)?;
-        file.setup(&cluster, services, mapping)
+        let cluster = self.read_cluster(services)?;
+        self.setup(&cluster, read_dump(mapping)?)
     }
 
-    /// Applies the file to inputs that are already read. `list` is the JSON that `cluster` was read
-    /// from, which has the numbers for `weight_from`.
-    pub(crate) fn setup(
-        &self,
-        cluster: &Topology,
-        list: &str,
-        mapping: PrefixMapping,
-    ) -> Result<Setup, InputError> {
-        let naming = Naming { cluster, mapping: Some(&mapping) };
+    /// Applies all keys of the file to a cluster and its mapping. [`Setup::review`] then has the plan
+    /// that `meta0 rebalance --rules` makes. [Read](crate::read_services) the services with
+    /// [`Self::list_options`].
+    ///
+    /// Replicas that the file doesn't state come from the mapping, and so do the digits: a mapping
+    /// with [`Digits::MAX`] is taken as a dump, and gets the [fewest](PrefixMapping::with_fewest_digits).
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] if the rules are invalid, or don't fit the cluster or the mapping.
+    ///
+    /// # Examples
+    ///
+    /// A controller applies its rules at each step. The host that has joined gets its weight:
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let file: files::RulesFile = serde_json::from_str(r#"{"weight": {"s5": 2}}"#)?;
+    /// let setup = file.setup(&cluster.with(host(5))?, mapping)?;
+    /// assert_eq!(setup.review(&review::Wish::rebalance())?.next_step()?.moves(), 16);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    pub fn setup(&self, cluster: &Topology, mapping: PrefixMapping) -> Result<Setup, InputError> {
+        self.check_limits()?;
+        let cluster = &self.located(cluster);
+        let states_digits = self.digits.is_some() || mapping.digits() != Digits::MAX;
+        let mapping = with_addresses(mapping, cluster);
+        let mapping = match self.digits {
+            Some(digits) => mapping.with_digits(digits).map_err(|error| in_mapping(&error))?,
+            None if states_digits => mapping,
+            None => mapping.with_fewest_digits(),
+        };
 
-        // Names that have left the cluster are removed first, since unknown names are errors below.
-        let gone = self.gone(naming);
-        let mut file = self.completed_by(&mapping);
-        file.remove_names(&gone);
-        let options = file.options(naming)?;
-        let topology = naming.weigh(&file, Sizes::Json(list))?;
-        let changes_cluster = topology != *cluster;
+        let naming = Naming { cluster, mapping: Some(&mapping) };
+        let (file, gone) = self.current(naming);
+        let topology = naming.limit(&file, naming.weigh(&file)?)?.stamped();
+        let options = file.options(naming, &mapping)?;
         Ok(Setup {
             gone,
-            namespace: file.namespace.clone(),
+            namespace: file.namespace,
             states_replicas: self.replicas.is_some(),
-            states_digits: self.digits.is_some(),
-            source: changes_cluster
-                .then(|| Arc::new(Source { file: self.clone(), list: list.into() })),
-            ..Setup::new(topology, mapping, options)
+            states_digits,
+            stamp: topology.stamp().cloned(),
+            ..Setup::of_resolved(topology, mapping, options)
         })
     }
 }
 
+/// Reads the JSON of a mapping whose digits are unknown.
+pub(crate) fn read_dump(json: &str) -> Result<PrefixMapping, InputError> {
+    PrefixMapping::from_json(json, Digits::MAX).map_err(|error| in_mapping(&error))
+}
+
+fn in_mapping(error: &JsonError) -> InputError {
+    InputError::of(error).under("mapping")
+}
+
+fn with_addresses(mapping: PrefixMapping, topology: &Topology) -> PrefixMapping {
+    let has_ids = topology.services().iter().any(|service| service.id().is_some());
+    if has_ids { mapping.resolve(topology) } else { mapping }
+}
+
 impl Setup {
-    /// Creates a setup without files. The options must have [exact](Naming) names.
+    /// Creates a setup without files. The options must have [exact](Naming) names. The
+    /// default options don't [state the replicas](Self::states_replicas).
     #[must_use]
     pub fn new(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
-        let has_ids = topology.services().iter().any(|service| service.id().is_some());
+        let mapping = with_addresses(mapping, &topology);
+        Self::of_resolved(topology, mapping, options)
+    }
+
+    fn of_resolved(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
         let mut setup = Self {
-            mapping: if has_ids { mapping.resolve(&topology) } else { mapping },
+            mapping,
             topology,
+            states_replicas: options.states_rules.0,
             options,
             gone: Vec::new(),
             namespace: None,
-            states_replicas: true,
             states_digits: true,
             run: None,
-            source: None,
+            stamp: None,
         };
         setup.options = setup.current_options();
         setup
+    }
+
+    /// Says what happens to dead bases and to missing ones. The options then hold only those that stay.
+    #[must_use]
+    pub fn with_answers(mut self, dead: DeadBases, missing: MissingBases) -> Self {
+        if (dead, missing) != (self.options.dead, self.options.missing) {
+            self.options = self.options.dead(dead).missing(missing);
+            self.options = self.current_options();
+        }
+        self
     }
 
     /// Adds the mark of a run that the namespace has, as `RunMark` of the feature `run` prints it. A
@@ -188,18 +225,15 @@ impl Setup {
         self
     }
 
-    /// The setup, in which a newly assigned topology has the weights and limits of the rules again.
-    pub(crate) fn weighed(&self) -> Result<Cow<'_, Self>, InputError> {
-        let Some(source) = &self.source else { return Ok(Cow::Borrowed(self)) };
-        let has_sizes = source.file.weight_from.is_some() && self.topology.has_weights();
-        if has_sizes || self.topology.has_rules() {
-            return Ok(Cow::Borrowed(self));
+    /// Fails if a topology has been assigned that lacks the weights and limits of the rules.
+    pub(crate) fn require_own_topology(&self) -> Result<(), InputError> {
+        let Some(own) = &self.stamp else { return Ok(()) };
+        if self.topology.stamp().is_some_and(|stamp| Arc::ptr_eq(stamp, own)) {
+            return Ok(());
         }
-        let naming = Naming { cluster: &self.topology, mapping: Some(&self.mapping) };
-        let mut file = source.file.clone();
-        file.remove_names(&file.gone(naming));
-        let topology = naming.weigh(&file, Sizes::Json(&source.list))?;
-        Ok(Cow::Owned(Self { topology, source: None, ..self.clone() }))
+        let error =
+            InputError::new("the assigned topology lacks the weights and limits of the setup");
+        Err(error.with_hint("give the new topology to `RulesFile::setup`"))
     }
 
     /// The options that also hold the bases which OpenIO can't move in the current topology.

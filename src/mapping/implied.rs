@@ -3,6 +3,8 @@
 use super::PrefixMapping;
 use super::json::JsonError;
 use crate::cluster::{Base, Digits, generate_prefixes};
+#[cfg(feature = "review")]
+use crate::util::MappingIndex;
 
 /// # Digits and replicas of a dump
 impl PrefixMapping {
@@ -88,5 +90,56 @@ impl PrefixMapping {
         let table = rows.flatten().copied().collect();
         Self::from_table(digits, self.names.clone(), self.width, table)
             .with_replaced(self.replaced.clone())
+    }
+}
+
+#[cfg(feature = "review")]
+impl PrefixMapping {
+    /// The fewest digits that the mapping fits without at most one in a hundred of its bases, and these
+    /// bases. `None` if there are no such digits.
+    pub(crate) fn digits_despite_strays(&self) -> Option<(Digits, Vec<Base>)> {
+        let mut fewer_digits = (1..self.digits.get()).filter_map(Digits::new);
+        fewer_digits.find_map(|digits| Some((digits, self.strays(digits)?)))
+    }
+
+    fn strays(&self, digits: Digits) -> Option<Vec<Base>> {
+        let step = self.num_bases() / digits.count();
+        let mut strays = Vec::new();
+        let mut usual_rows = Vec::new();
+        for first in (0..self.num_bases()).step_by(step) {
+            let usual = self.majority(first, step);
+            let others = (first..first + step).filter(|&index| self.cells(index) != usual);
+            strays.extend(others.filter_map(|index| self.digits.base(index)));
+            if strays.len() * 100 > self.num_bases() {
+                return None;
+            }
+            usual_rows.push(usual);
+        }
+        // Long ranges of equal bases nearly fit any digits. Only neighbors that differ show them.
+        let borders = usual_rows.windows(2).filter(|pair| pair[0] != pair[1]).count();
+        (borders * 4 >= digits.count()).then_some(strays)
+    }
+
+    /// The mapping with fewer digits, in which each base has the services of most of its prefixes.
+    pub(crate) fn by_majority(&self, digits: Digits) -> Self {
+        let step = self.num_bases() / digits.count();
+        let rows = (0..self.num_bases()).step_by(step).map(|first| self.majority(first, step));
+        let table = rows.flatten().copied().collect();
+        Self::from_table(digits, self.names.clone(), self.width, table)
+            .with_replaced(self.replaced.clone())
+    }
+
+    /// The cells that more than half of some rows have, or else those of any of them. This is the vote of
+    /// Boyer and Moore.
+    fn majority(&self, first: usize, count: usize) -> &[MappingIndex] {
+        let mut candidate = self.cells(first);
+        let mut lead = 0_usize;
+        for cells in (first..first + count).map(|index| self.cells(index)) {
+            if lead == 0 {
+                candidate = cells;
+            }
+            lead = if cells == candidate { lead + 1 } else { lead - 1 };
+        }
+        candidate
     }
 }

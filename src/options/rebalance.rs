@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::data::{DeadBases, MissingBases, is_default};
 use crate::cluster::{Base, Rules, Tolerance, short_names};
-use crate::util::{Brief, debug_struct};
+use crate::util::{Brief, Uncompared, debug_struct};
 
 /// Options of [`PrefixMapping::rebalance`](crate::PrefixMapping::rebalance): the rules and the
 /// restrictions.
@@ -74,6 +74,13 @@ pub struct RebalanceOptions {
     /// made. A review finds such bases again, since the services can have changed.
     #[serde(with = "short_names", skip_serializing_if = "Vec::is_empty")]
     pub(crate) immovable_bases: Vec<Base>,
+    /// Whether the rules were given. Only the default options lack them.
+    #[serde(skip, default = "stated")]
+    pub(crate) states_rules: Uncompared<bool>,
+}
+
+const fn stated() -> Uncompared<bool> {
+    Uncompared(true)
 }
 
 impl fmt::Debug for RebalanceOptions {
@@ -81,6 +88,7 @@ impl fmt::Debug for RebalanceOptions {
         debug_struct! { f, self => RebalanceOptions {
             rules, tolerance, drain: Brief(drain), hold: Brief(hold), hold_bases: Brief(hold_bases),
             max_moves, max_moves_per_base, dead, missing, immovable_bases: Brief(immovable_bases),
+            states_rules,
         }}
     }
 }
@@ -101,7 +109,7 @@ impl RebalanceOptions {
     /// ```
     #[must_use]
     pub fn new(rules: Rules) -> Self {
-        Self { rules, ..Self::default() }
+        Self::default().rules(rules)
     }
 
     /// Replaces the rules.
@@ -121,6 +129,7 @@ impl RebalanceOptions {
     #[must_use]
     pub const fn rules(mut self, rules: Rules) -> Self {
         self.rules = rules;
+        self.states_rules = stated();
         self
     }
 

@@ -106,11 +106,11 @@ impl Setup {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
-        let setup = self.weighed()?;
-        let from = Outlook::of_setup(&setup).map_err(ReplaceError::Rebalance)?;
+        self.require_own_topology()?;
+        let from = Outlook::of_setup(self).map_err(ReplaceError::Rebalance)?;
         let to = Outlook::reviewed(new);
         Ok(Comparison {
-            now: check(&self.mapping, &setup.topology, &self.options),
+            now: check(&self.mapping, &self.topology, &self.options),
             anew: to.after_bootstrap(&self.mapping, &new.topology),
             from,
             to,

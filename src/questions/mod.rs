@@ -33,6 +33,6 @@ pub use loss::{Loss, LossOptions, WeakenedBase};
 pub use outlive::Way;
 
 pub use scenario::{
-    ExpectedNumber, ExpectedOutcome, FilePart, Outcome, Round, RoundFile, RoundRebalance, Scenario,
-    ScenarioError, ScenarioFile,
+    ExpectedNumber, ExpectedOutcome, FilePart, Outcome, PreparedScenario, Round, RoundFile,
+    RoundRebalance, Scenario, ScenarioError, ScenarioFile,
 };

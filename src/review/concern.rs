@@ -44,7 +44,11 @@ pub enum Concern {
     /// Default caps of sites or racks cost more than half of the room for data, and the plan is a
     /// bootstrap or lowers the room.
     Room,
-    /// A weight is blank, or so far from the others that the plan leaves a service nearly empty. For
+    /// The rules have [sizes](crate::files::RulesFile::size), but none for a service that can get replicas.
+    /// It counts with the size of most others.
+    NoSize,
+    /// Sizes without units differ by a factor of 100, or a weight is blank, or so far from the others that the
+    /// plan leaves a service nearly empty. In the last case, for
     /// an empty service of the list, this is a warning only if the plan gives it its first replicas,
     /// and no replica is down.
     OddWeight,
@@ -105,6 +109,7 @@ impl Concern {
             Self::Absent => "absent",
             Self::Waves => "waves",
             Self::Room => "room",
+            Self::NoSize => "no_size",
             Self::OddWeight => "odd_weight",
             Self::Location => "location",
             Self::LooseCap => "loose_cap",

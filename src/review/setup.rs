@@ -1,10 +1,10 @@
 //! The entry points of a review: from a setup and a wish to the case that is planned and judged.
 
 use super::case::{Case, Shared};
-use super::guards::Mistake;
+use super::guards::{Mistake, without_size};
 use super::wish::Operation;
-use super::{Drawback, Refusal, Review, Wish};
-use crate::cluster::{InputError, Tolerance, Topology};
+use super::{Drawback, Refusal, Review, Setting, Wish};
+use crate::cluster::{Base, InputError, Tolerance, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::ReplaceError;
@@ -17,23 +17,23 @@ impl RulesFile {
     ///
     /// A [`Refusal`] if an input is invalid, or if the cluster can't satisfy the rules.
     pub fn bootstrap(&self, services: &str) -> Result<Review, Box<Refusal>> {
-        let mut file = self.clone();
-        let cluster = file.read_cluster(services).map_err(Refusal::new)?;
-        let empty = PrefixMapping::new(self.digits());
-        let setup = file.setup(&cluster, services, empty).map_err(Refusal::new)?;
+        let cluster = self.read_cluster(services).map_err(Refusal::new)?;
+        let setup =
+            self.setup(&cluster, PrefixMapping::new(self.digits())).map_err(Refusal::new)?;
+        setup.require_sizes().map_err(Refusal::new)?;
         setup.review(&Wish::bootstrap(0))
     }
 }
 
 impl Setup {
     /// The [mistakes](PrefixMapping::mistakes) that matter for a wish, and those of the wish itself.
-    fn mistakes_for(&self, wish: &Wish) -> Vec<Mistake> {
-        let mut mistakes = Vec::new();
-        if !wish.is_bootstrap() {
-            // The review reports a wrong name as an error.
-            let resolved = self.resolve(wish).unwrap_or_default();
-            mistakes = self.with_case(resolved, |case| self.suspicious_input(case));
-        }
+    /// `resolved` is the wish with exact names.
+    fn mistakes_for(&self, wish: &Wish, resolved: &Wish) -> Vec<Mistake> {
+        let mut mistakes = if wish.is_bootstrap() {
+            Vec::from_iter(Mistake::of_sizes(&self.topology, &self.options))
+        } else {
+            self.with_case(resolved.clone(), |case| self.suspicious_input(case))
+        };
 
         let mut ignored = wish.ignored_settings();
         if ignores_limits(wish) {
@@ -75,9 +75,12 @@ impl Setup {
         match mistake {
             Mistake::OtherReplicas { replicas, .. } => {
                 // A half-changed base has one replica more.
-                let is_joined = *replicas == usize::from(self.options.rules.replicas()) + 1;
-                self.states_replicas || (is_joined && self.run.is_some())
+                let joined = usize::from(self.options.rules.replicas()) + 1;
+                let are_joined =
+                    || *replicas == joined && self.mapping.rows().all(|row| row.len() <= joined);
+                self.states_replicas || (self.run.is_some() && are_joined())
             }
+            Mistake::StrayPrefixes { .. } => self.states_digits,
             // With as many services as replicas, all bases are alike for any digits.
             Mistake::FewerDigits { fits, .. } => self.states_digits && fits.get() == 0,
             _ => false,
@@ -95,20 +98,71 @@ impl Setup {
     ///
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
-        let setup = self.weighed().map_err(Refusal::new)?;
-        let mistakes = setup.mistakes_for(wish);
-        let result = match setup.resolve(wish) {
-            Ok(wish) => setup.with_case(wish, |case| {
-                let emptied = [case.wish.emptied(), &case.options.drain].concat();
-                let location_warnings =
-                    &Drawback::of_locations_beside(case.mapping, &case.topology, &emptied);
-                Case { location_warnings, ..case.clone() }.review()
-            }),
+        self.require_own_topology().map_err(Refusal::new)?;
+        let resolved = self.resolve(wish);
+        let mistakes = self.mistakes_for(wish, resolved.as_ref().unwrap_or(&Wish::default()));
+        let result = match resolved {
+            Ok(wish) if wish.is_check() && !mistakes.is_empty() => {
+                self.check_as_most_bases(&mistakes)
+            }
+            Ok(wish) => self.review_resolved(wish),
             Err(error) => Err(Refusal::new(error)),
         };
         match result {
             Ok(review) => Ok(review.with_mistakes(&mistakes)),
             Err(refusal) => Err(Box::new(refusal.with_mistakes(&mistakes))),
+        }
+    }
+
+    fn review_resolved(&self, wish: Wish) -> Result<Review, Box<Refusal>> {
+        self.with_case(wish, |case| {
+            let emptied = [case.wish.emptied(), &case.options.drain].concat();
+            let location_warnings =
+                &Drawback::of_locations_beside(case.mapping, &case.topology, &emptied);
+            Case { location_warnings, ..case.clone() }.review()
+        })
+    }
+
+    /// The check with the digits and the replicas that most bases have, if the mistakes say that they
+    /// contradict the defaults. A check changes nothing, and has to work when some bases are broken.
+    fn check_as_most_bases(&self, mistakes: &[Mistake]) -> Result<Review, Box<Refusal>> {
+        let mut setup = self.clone();
+        let mut taken_replicas = None;
+        for mistake in mistakes {
+            match *mistake {
+                Mistake::StrayPrefixes { fits, .. } => {
+                    setup.mapping = self.mapping.by_majority(fits);
+                    let held = self.options.asked_holds().into_iter();
+                    setup.options.retain_holds(|_| false);
+                    let held = held.map(|base| Base::of(base.first_prefix(), fits));
+                    setup.options = setup.options.hold_bases(held);
+                }
+                Mistake::OtherReplicas { replicas, .. } => {
+                    let replicas = u16::try_from(replicas).unwrap_or(u16::MAX);
+                    // The other rules may rule this number out.
+                    if let Ok(rules) = self.options.rules.with_replicas(replicas) {
+                        setup.options.rules = rules;
+                        taken_replicas = Some(Setting::Replicas(replicas));
+                    }
+                }
+                _ => {}
+            }
+        }
+
+        // No plan is made from this number unless it is stated, so the advice states it.
+        let mut review = setup.review_resolved(Wish::check())?;
+        for advice in &mut review.advice {
+            let settings = &mut advice.proposal.settings;
+            *settings = Setting::merged(taken_replicas.as_slice(), settings);
+        }
+        Ok(review)
+    }
+
+    /// Fails if a service that can get replicas has no size in its list.
+    pub(crate) fn require_sizes(&self) -> Result<(), InputError> {
+        match without_size(&self.topology, &self.options).first() {
+            Some((_, error)) => Err(error.about_size()),
+            None => Ok(()),
         }
     }
 

@@ -50,7 +50,8 @@ impl Wish {
     }
 
     /// No change: the plan is empty, and the review is about the mapping as it is. Its advice is
-    /// for a rebalance, or names other rules that the mapping fits.
+    /// for a rebalance, or names other rules that the mapping fits. If most bases contradict the default
+    /// replicas or digits, it takes theirs.
     pub fn check() -> Self {
         Self::of(Operation::Check)
     }

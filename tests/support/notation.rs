@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::parts::{InputError, Naming};
+use meta0::parts::InputError;
 use meta0::{
     Base, DeadBases, DecommissionOptions, Digits, Domain, Level, MinDist, MissingBases,
     PrefixMapping, RebalanceOptions, Rules, Service, Topology,
@@ -215,5 +215,6 @@ pub(crate) fn short_json(mapping: &PrefixMapping) -> String {
 
 /// A cluster with the weights and limits of a rules file.
 pub(crate) fn weighed(file: &RulesFile, cluster: &Topology) -> Result<Topology, InputError> {
-    Naming { cluster, mapping: None }.weigh(file, meta0::files::Sizes::Json("[]"))
+    let mapping = PrefixMapping::new(file.digits.unwrap_or(digits(0)));
+    Ok(file.setup(cluster, mapping)?.topology)
 }

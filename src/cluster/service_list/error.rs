@@ -2,6 +2,7 @@
 
 use std::str::Utf8Error;
 
+use crate::cluster::input_error::InputError;
 use crate::cluster::location::LocationError;
 use crate::util::{Limit, Shown};
 
@@ -106,6 +107,17 @@ pub enum ServiceListError {
         address: String,
         /// The weight in the list.
         text: String,
+    },
+    /// A number has two readings, or a service that can get replicas has no size, unlike others.
+    #[error(transparent)]
+    Number(InputError),
+    /// A [row](super::ServiceList::from_rows) is invalid.
+    #[error("line {line} is invalid")]
+    Row {
+        /// The number of its line.
+        line: usize,
+        /// What is wrong with it.
+        source: Box<ServiceListError>,
     },
     /// The maximum load of a service is not a whole number above 0.
     #[error(

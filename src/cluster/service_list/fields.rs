@@ -9,27 +9,6 @@ use serde_json::value::RawValue;
 
 use crate::util::{Limit, read_whole};
 
-/// Whether a key is `size` or `capacity`, alone or with a unit: `size_tb`, `Capacity (GiB)`.
-pub(super) fn is_size(key: &str) -> bool {
-    let after = |word: &str| {
-        let (start, rest) = key.split_at_checked(word.len())?;
-        start.eq_ignore_ascii_case(word).then_some(rest)
-    };
-    let Some(rest) = after("size").or_else(|| after("capacity")) else { return false };
-    let letters = letters(rest);
-    let unit = letters.strip_prefix("in").unwrap_or(&letters);
-    // French has `Go` and `Gio`.
-    match unit.strip_prefix(['k', 'm', 'g', 't', 'p']) {
-        Some(bytes) => ["", "b", "o", "i", "ib", "io"].contains(&bytes),
-        None => ["", "b", "bytes"].contains(&unit),
-    }
-}
-
-/// A key without case and punctuation, so that `Size (TB)` equals `size_tb`.
-pub(super) fn letters(key: &str) -> String {
-    key.to_lowercase().replace(|letter: char| !letter.is_alphanumeric(), "")
-}
-
 /// A JSON string. It is copied only if it has an escape.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
@@ -70,7 +49,7 @@ fn read_object(json: &str) -> Option<Object<'_>> {
 
 /// A service as it is in the list.
 #[derive(Default)]
-pub(crate) struct Fields<'a> {
+pub(super) struct Fields<'a> {
     own: Object<'a>,
     /// The conscience has tags and scores in objects of their own, under their full keys.
     tags: Object<'a>,
@@ -79,7 +58,7 @@ pub(crate) struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     /// `None` if the entry is not an object.
-    pub(crate) fn of_json(entry: &'a RawValue) -> Option<Self> {
+    pub(super) fn of_json(entry: &'a RawValue) -> Option<Self> {
         let own = read_object(entry.get())?;
         let nested = |name| match own.iter().find(|(key, _)| key == name) {
             Some((_, Stored::Json(json))) => read_object(json).unwrap_or_default(),
@@ -93,21 +72,17 @@ impl<'a> Fields<'a> {
         Self { own: own.collect(), ..Self::default() }
     }
 
-    /// The tags of the conscience, and then the keys of the entry itself.
-    #[cfg(feature = "review")]
-    pub(crate) fn all(&self) -> impl Iterator<Item = (&str, Field<'_>)> {
-        self.tags.iter().chain(&self.own).map(|(key, value)| (&**key, value.field()))
+    pub(super) fn tags(&self) -> impl Iterator<Item = (&str, Field<'_>)> {
+        self.tags.iter().map(|(key, value)| (&**key, value.field()))
+    }
+
+    pub(super) fn own(&self) -> impl Iterator<Item = (&str, Field<'_>)> {
+        self.own.iter().map(|(key, value)| (&**key, value.field()))
     }
 
     /// The field with the first of these keys that the service has.
-    pub(crate) fn first(&self, keys: &[&str]) -> Option<Field<'_>> {
+    pub(super) fn first(&self, keys: &[&str]) -> Option<Field<'_>> {
         keys.iter().find_map(|key| self.field(key))
-    }
-
-    /// The keys of sizes under which the service has a value.
-    pub(super) fn size_keys(&self) -> impl Iterator<Item = &str> {
-        let sizes = self.own.iter().filter(|(key, _)| is_size(key));
-        sizes.filter(|(_, value)| value.field() != Field::Absent).map(|(key, _)| &**key)
     }
 
     fn field(&self, wanted: &str) -> Option<Field<'_>> {
@@ -122,7 +97,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Like [`Self::first`], but a service without any of these keys has no value.
-    pub(crate) fn get(&self, keys: &[&str]) -> Field<'_> {
+    pub(super) fn get(&self, keys: &[&str]) -> Field<'_> {
         self.first(keys).unwrap_or(Field::Absent)
     }
 
@@ -135,7 +110,7 @@ impl<'a> Fields<'a> {
 
 /// The value of one key of a service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Field<'a> {
+pub(super) enum Field<'a> {
     /// `null`, `"n/a"` or an empty text.
     Absent,
     /// A text without the white space around it, since pasted addresses often have some.
@@ -145,14 +120,14 @@ pub(crate) enum Field<'a> {
 }
 
 impl<'a> Field<'a> {
-    fn from_text(text: &'a str) -> Self {
+    pub(super) fn from_text(text: &'a str) -> Self {
         match text.trim() {
             "" | "n/a" => Self::Absent,
             text => Self::Text(text),
         }
     }
 
-    pub(crate) const fn text(self) -> Option<&'a str> {
+    pub(super) const fn text(self) -> Option<&'a str> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
 
@@ -196,7 +171,12 @@ impl<'a> Field<'a> {
         }
     }
 
-    pub(crate) fn to_json(self) -> String {
+    /// A text without its quotes, or the JSON of any other value.
+    pub(super) fn as_written(self) -> String {
+        self.text().map_or_else(|| self.to_json(), str::to_owned)
+    }
+
+    pub(super) fn to_json(self) -> String {
         match self {
             // A wrong value can be a large array.
             Self::Other(json) => {

@@ -7,6 +7,9 @@
 mod any_type;
 mod error;
 mod fields;
+mod keys;
+mod numbers;
+mod sizes;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,13 +18,15 @@ use std::num::{NonZeroU16, NonZeroU32};
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
-use self::fields::{is_size, letters, other_type};
+use self::fields::{Field, Fields, other_type};
+use self::keys::SizeKey;
+use self::numbers::Marks;
+use self::sizes::{Candidates, Place};
 use super::location::Location;
-use super::service::Service;
+use super::service::{Service, WeightOrigin};
 use crate::util::{Brief, Limit, Scalar, byte_offset, debug_struct};
 
 pub use error::ServiceListError;
-pub(crate) use fields::{Field, Fields};
 
 /// What to do with a service that has no location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -34,6 +39,25 @@ pub enum MissingLocation {
     UseHost,
 }
 
+/// How to read a list of services. A [`MissingLocation`] converts into such options, and a
+/// [rules file](crate::files::RulesFile::list_options) has its own.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListOptions<'a> {
+    /// What to do with a service that has no location.
+    pub without_location: MissingLocation,
+    /// The key or tag with the sizes, in place of the default.
+    pub weight_from: Option<&'a str>,
+    /// Whether rules are applied next. They can give a service the size that it lacks, or drain it. So
+    /// a missing size is then no error of the list, but a [mistake](crate::review::Mistake::NoSize).
+    pub awaits_rules: bool,
+}
+
+impl From<MissingLocation> for ListOptions<'_> {
+    fn from(without_location: MissingLocation) -> Self {
+        Self { without_location, ..Self::default() }
+    }
+}
+
 /// Reads a list of services from a JSON array in UTF-8, as text or as bytes.
 ///
 /// Three forms are recognized by their fields, separately for each service: those of the conscience,
@@ -41,8 +65,12 @@ pub enum MissingLocation {
 /// them. Services of other types than meta1 are skipped and counted. Only the program reads CSV and
 /// tables: give their cells to [`ServiceList::from_rows`].
 ///
-/// Takes linear time in the length of the text. The heap has the result, and the fields of one
-/// service.
+/// Each service gets its [weight](Service::weight): that under `weight`, or else its size under the
+/// only key named `size` or `capacity`, such as `"size_tb": 4` or `"size": "960 GB"`. A service that can
+/// get no replica needs no size, and counts with that of most others.
+///
+/// Takes linear time in the length of the text. The heap has the result, the sizes, and the fields of
+/// one service.
 ///
 /// # Errors
 ///
@@ -73,9 +101,9 @@ pub enum MissingLocation {
 /// assert_eq!(list.services()[0].location().to_string(), "10-0-0-1.6001");
 /// # Ok::<(), meta0::parts::ServiceListError>(())
 /// ```
-pub fn read_services(
+pub fn read_services<'a>(
     json: impl AsRef<[u8]>,
-    without_location: MissingLocation,
+    options: impl Into<ListOptions<'a>>,
 ) -> Result<ServiceList, ServiceListError> {
     let text = std::str::from_utf8(json.as_ref())
         .map_err(|source| ServiceListError::NotUtf8 { offset: source.valid_up_to(), source })?;
@@ -83,7 +111,8 @@ pub fn read_services(
 
     let source = match read_entries(json) {
         Ok(entries) => {
-            return ServiceList::read(entries.into_iter().map(Fields::of_json), without_location);
+            let entries = entries.into_iter().map(|entry| (None, Fields::of_json(entry)));
+            return ServiceList::read(entries, options.into());
         }
         // The text is valid so far, but not an array. Invalid JSON in the rest is reported first.
         Err(error) if error.is_data() => match serde_json::from_str::<IgnoredAny>(json) {
@@ -118,25 +147,25 @@ pub struct ServiceList {
     /// The number of skipped services of each type.
     other_types: BTreeMap<String, usize>,
     without_score: usize,
-    blank_weights: Vec<String>,
     /// Whether some service has a value under `weight`.
     has_weights: bool,
-    /// The first two keys of sizes under which some service has a value.
-    size_keys: Vec<String>,
+    size_key: Option<String>,
+    ignored_size_keys: Vec<String>,
 }
 
 impl fmt::Debug for ServiceList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => ServiceList {
             services: Brief(services), passed_over, other_types, without_score,
-            blank_weights: Brief(blank_weights), has_weights, size_keys,
+            has_weights, size_key, ignored_size_keys: Brief(ignored_size_keys),
         }}
     }
 }
 
 impl ServiceList {
-    /// Reads services from rows of keys and cells. A row means what the JSON object with the same keys
-    /// means to [`read_services`].
+    /// Reads services from rows, each with the number of its line, and its keys and cells. A row means
+    /// what the JSON object with the same keys means to [`read_services`]. Its numbers can be written as
+    /// spreadsheets do: `1 920` or `3,5`.
     ///
     /// # Errors
     ///
@@ -147,51 +176,80 @@ impl ServiceList {
     /// ```
     /// use meta0::{MissingLocation, parts::ServiceList};
     ///
-    /// let row = [("address", "a:1".to_owned()), ("up", "False".to_owned())];
-    /// let list = ServiceList::from_rows([row], MissingLocation::UseHost)?;
+    /// let row = vec![("address", "a:1".to_owned()), ("up", "False".to_owned())];
+    /// let list = ServiceList::from_rows(vec![(2, row)], MissingLocation::UseHost.into())?;
     /// assert!(!list.services()[0].is_up());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
-    pub fn from_rows<'a>(
-        rows: impl IntoIterator<Item: IntoIterator<Item = (&'a str, String)>>,
-        without_location: MissingLocation,
+    pub fn from_rows(
+        mut rows: Vec<(usize, Vec<(&str, String)>)>,
+        options: ListOptions<'_>,
     ) -> Result<Self, ServiceListError> {
-        Self::read(rows.into_iter().map(|row| Some(Fields::of_cells(row))), without_location)
+        for key in ["score", "weight", "max_load"] {
+            let cells = rows.iter().flat_map(|(_, row)| row).filter(|(name, _)| *name == key);
+            let marks = Marks::of(cells.map(|(_, cell)| cell.as_str()));
+            for (line, row) in &mut rows {
+                let Some((_, cell)) = row.iter_mut().find(|(name, _)| *name == key) else {
+                    continue;
+                };
+                let place = Place { line: Some(*line), address: "", key };
+                let plain = marks.plain(cell).map_err(|error| place.error(Some(cell), error));
+                *cell = plain.map_err(ServiceListError::Number)?;
+            }
+        }
+        let entries = rows.into_iter().map(|(line, row)| (Some(line), Some(Fields::of_cells(row))));
+        Self::read(entries, options)
     }
 
-    /// Whether a key or a column has sizes: `size` or `capacity`, alone or with a unit.
+    /// Whether a key or a column is named like a size: `size` or `capacity`, alone or with a unit, and
+    /// with words such as `total` or `disk`.
     #[must_use]
     pub fn is_size(key: &str) -> bool {
-        is_size(key)
+        SizeKey::of(key).is_some()
     }
 
-    /// An entry is `None` if it is not an object.
+    /// Each entry has its line if it is a row, and is `None` if it is not an object.
     fn read<'a>(
-        entries: impl Iterator<Item = Option<Fields<'a>>>,
-        without_location: MissingLocation,
+        entries: impl Iterator<Item = (Option<usize>, Option<Fields<'a>>)>,
+        options: ListOptions<'_>,
     ) -> Result<Self, ServiceListError> {
         let mut list = Self::default();
-        for (place, entry) in entries.enumerate() {
+        let mut sizes = Candidates::new(options.weight_from);
+        for (place, (line, entry)) in entries.enumerate() {
             let fields = entry.ok_or(ServiceListError::NotAnObject { place })?;
-            list.add(place, &fields, without_location)?;
+            if let Some(service_type) = other_type(&fields) {
+                list.passed_over += 1;
+                *list.other_types.entry(service_type.to_owned()).or_default() += 1;
+                continue;
+            }
+            list.add(place, &fields, options.without_location).map_err(|error| match line {
+                Some(line) => ServiceListError::Row { line, source: error.into() },
+                None => error,
+            })?;
             Limit::Services.check(list.services.len())?;
+            sizes.add(&fields, line);
+        }
+
+        if let Some(column) = sizes.chosen(list.has_weights) {
+            sizes.weigh(column, &mut list.services);
+            list.size_key = Some(column.key.clone());
+        }
+        let ignored = sizes.named_keys().filter(|&key| Some(key) != list.size_key.as_ref());
+        list.ignored_size_keys = ignored.cloned().collect();
+        if !options.awaits_rules
+            && let Some(error) = list.services.iter().find_map(Service::size_error)
+        {
+            return Err(ServiceListError::Number(error.about_size()));
         }
         list.require_scores()
     }
 
-    /// Adds an entry if it is a meta1 service, and counts it otherwise.
     fn add(
         &mut self,
         place: usize,
         fields: &Fields<'_>,
         without_location: MissingLocation,
     ) -> Result<(), ServiceListError> {
-        if let Some(service_type) = other_type(fields) {
-            self.passed_over += 1;
-            *self.other_types.entry(service_type.to_owned()).or_default() += 1;
-            return Ok(());
-        }
-
         // The key of the address tells the forms of OpenIO from the serde form of `Service`.
         let openio_address = fields.first(&["addr", "Addr", "Id"]);
         let is_from_openio = openio_address.is_some();
@@ -213,27 +271,17 @@ impl ServiceList {
             None => Service::DEFAULT_SCORE,
         };
 
-        let is_blank = matches!(fields.first(&WEIGHT_KEYS), Some(Field::Absent));
-        if is_blank {
-            self.blank_weights.push(address.to_owned());
-        }
-
         self.has_weights |= !matches!(fields.get(&WEIGHT_KEYS), Field::Absent);
-        for key in fields.size_keys() {
-            let is_same = |known: &String| known == key || letters(known) == letters(key);
-            if self.size_keys.len() < 2 && !self.size_keys.iter().any(is_same) {
-                self.size_keys.push(key.to_owned());
-            }
-        }
-
         let mut service = Service::new(address, location)
             .with_score(score)
             .with_put_locked(state.is_put_locked)
             .with_slots(fields.get(&["tag.slots", "Slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
-            .with_blank_weight(is_blank)
             .with_max_load(read_max_load(address, fields)?);
+        if fields.first(&WEIGHT_KEYS) == Some(Field::Absent) {
+            service.unset_number(WeightOrigin::Blank);
+        }
         if let Some(id) = id {
             service = service.with_id(id);
         }
@@ -241,9 +289,7 @@ impl ServiceList {
         Ok(())
     }
 
-    /// The key with the sizes of the services: the only one that is named `size` or `capacity`, with
-    /// or without a unit. `None` if the list has weights. Its values become the weights when a
-    /// [rules file](crate::files::RulesFile::apply) without `weight_from` is applied.
+    /// The key from which the services have their sizes, if they have any.
     ///
     /// # Examples
     ///
@@ -256,10 +302,14 @@ impl ServiceList {
     /// ```
     #[must_use]
     pub fn size_key(&self) -> Option<&str> {
-        match self.size_keys.as_slice() {
-            [key] if !self.has_weights => Some(key),
-            _ => None,
-        }
+        self.size_key.as_deref()
+    }
+
+    /// The other keys that are named like sizes. Their values are no sizes, such as `2U`, or another key
+    /// is as good or better.
+    #[must_use]
+    pub fn ignored_size_keys(&self) -> &[String] {
+        &self.ignored_size_keys
     }
 
     /// The services, in the order of the list.

@@ -1,7 +1,7 @@
 //! Edits of a topology, and the weights of its services. Each edit returns a new topology.
 
 use std::collections::BTreeMap;
-use std::num::{NonZeroU16, NonZeroU64};
+use std::num::NonZeroU16;
 use std::sync::Arc;
 
 use super::{Topology, TopologyError};
@@ -144,7 +144,9 @@ impl Topology {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
-        self.with_services(self.services.iter().cloned().chain([service]))
+        let larger = self.with_services(self.services.iter().cloned().chain([service]))?;
+        // No rules file has given the new service its weight and its limits.
+        Ok(Self { stamp: None, ..larger })
     }
 
     /// A topology of other services, with the same rules for domains.
@@ -156,7 +158,8 @@ impl Topology {
     }
 
     fn with_rules_of(self, other: &Self) -> Self {
-        Self { joining: other.joining.clone(), ..self }.with_named_caps(other.named_caps().clone())
+        let Self { joining, stamp, unlisted, .. } = other.clone();
+        Self { joining, stamp, unlisted, ..self }.with_named_caps(other.named_caps().clone())
     }
 
     /// The same topology without some services, as if they had never been listed.
@@ -246,22 +249,6 @@ impl Topology {
     #[must_use]
     pub fn has_weights(&self) -> bool {
         self.services.windows(2).any(|pair| pair[0].weight() != pair[1].weight())
-    }
-
-    /// Whether the weights tell the sizes of the disks, even equal ones: they have a unit, or some
-    /// weight isn't 1.
-    pub(crate) fn has_sizes(&self) -> bool {
-        self.services.iter().any(|service| {
-            service.weight_unit().is_some()
-                || service.unscaled_weight().whole() != Some(NonZeroU64::MIN)
-        })
-    }
-
-    /// Names the unit of the weights, such as `TB`. Only the words for the
-    /// [usable space](crate::reports::UsableSpace) depend on it.
-    #[must_use]
-    pub fn with_weight_unit(&self, unit: &'static str) -> Self {
-        self.with_each(self.by_location(), |service| service.with_weight_unit(unit))
     }
 
     /// Whether the racks say nothing more than the sites: each site is one rack, and at least one of

@@ -7,6 +7,8 @@ mod hosts;
 mod limits;
 mod names;
 mod planned;
+mod sizes;
+mod states;
 mod stored;
 #[cfg(feature = "review")]
 mod weigh;
@@ -69,6 +71,10 @@ pub struct Topology {
     caps: Arc<NamedCaps>,
     /// `None` unless a rules file has made the topology.
     joining: Option<Arc<JoiningRules>>,
+    /// Shared by a topology to which rules have given weights or limits, and by its edits.
+    stamp: Option<Arc<()>>,
+    /// The names of services that are known to be up, although the topology lacks them. They ascend.
+    unlisted: Arc<[String]>,
 }
 
 /// The order of the services by location, and their domains.
@@ -194,6 +200,8 @@ impl Topology {
             places: Arc::new(places),
             caps: Arc::default(),
             joining: None,
+            stamp: None,
+            unlisted: Arc::default(),
         }
     }
 

@@ -105,7 +105,7 @@ impl Topology {
         found.map(|(level, place)| &self.domains(level)[place])
     }
 
-    pub(super) fn numbered(&self) -> impl Iterator<Item = (ServiceIndex, &Service)> {
+    pub(crate) fn numbered(&self) -> impl Iterator<Item = (ServiceIndex, &Service)> {
         self.services.iter().enumerate().map(|(index, service)| (ServiceIndex::new(index), service))
     }
 }

@@ -2,23 +2,51 @@
 
 use std::sync::Arc;
 
-use super::Topology;
-use crate::cluster::{Service, ServiceIndex};
+use itertools::Itertools;
+
+use super::{Topology, service_label};
+use crate::cluster::{Service, ServiceIndex, WeightOrigin};
+use crate::util::Shown;
+
+/// Sizes that differ by this factor are likely in different units.
+const OTHER_UNIT: u128 = 100;
 
 impl Topology {
-    /// Whether the topology has the caps, the weights or the maximum loads of a rules file.
-    pub(crate) fn has_rules(&self) -> bool {
-        self.joining.is_some() || !self.named_caps().is_empty()
+    /// Marks the topology and its edits, if it has weights or limits that another topology would lack.
+    pub(crate) fn stamped(self) -> Self {
+        let has_limits = self.has_max_loads() || !self.named_caps().is_empty();
+        let has_values = self.has_sizes() || has_limits || self.joining.is_some();
+        Self { stamp: has_values.then(Arc::default), ..self }
     }
 
-    /// The topology with a value set in each service. `values` are in the order of the services.
-    pub(crate) fn with_values<T>(
-        mut self,
-        values: &[T],
-        set: impl Fn(Service, &T) -> Service,
-    ) -> Self {
-        let services = Arc::unwrap_or_clone(self.services).into_iter().zip(values);
-        self.services = Arc::new(services.map(|(service, value)| set(service, value)).collect());
+    pub(crate) const fn stamp(&self) -> Option<&Arc<()>> {
+        self.stamp.as_ref()
+    }
+
+    /// Says that two of the services which `counts` accepts seem to have sizes in different units, if
+    /// so. Also returns them. Sizes that were written with their units are as they are meant.
+    pub(crate) fn mixed_units(
+        &self,
+        counts: impl Fn(&Service) -> bool,
+    ) -> Option<(String, [&Service; 2])> {
+        let sized = self.services().iter().filter(|service| service.has_size() && counts(service));
+        let (small, large) =
+            sized.minmax_by_key(|service| service.unscaled_weight()).into_option()?;
+        let [low, high] = [small, large].map(Service::unscaled_weight);
+        let is_bare = |service: &Service| *service.weight_origin() == WeightOrigin::BareSize;
+        if !high.is_times(OTHER_UNIT, low) || !(is_bare(small) || is_bare(large)) {
+            return None;
+        }
+        let [first, second] = [small, large].map(|service| Shown(service_label(service.address())));
+        let text = format!(
+            "the sizes seem to have different units: {first} has {low}, and {second} has {high}"
+        );
+        Some((text, [small, large]))
+    }
+
+    /// The topology with edited services. `edit` must keep their order, names and locations.
+    pub(crate) fn with_edited(mut self, edit: impl FnOnce(&mut [Service])) -> Self {
+        edit(Arc::make_mut(&mut self.services).as_mut_slice());
         self
     }
 

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
 use super::values::{level_named, read_by_name, unquoted};
-use super::{Naming, RulesFile, Sizes};
+use super::weights::number_in;
+use super::{Naming, RulesFile};
 use crate::cluster::topology::JoiningRules;
 use crate::cluster::{InputError, Level, RuleKey, Rules, Topology};
 use crate::plan::Plan;
@@ -158,12 +159,12 @@ impl RulesFile {
     /// ```
     pub fn cap(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
         let replicas = self.replicas.or(plan.goal().map(|goal| goal.rules().replicas()));
-        let rules =
-            Self { replicas, ..self.clone() }.rules().map_err(|error| InputError::of(&error))?;
+        let rules = self.rules_with(replicas).map_err(|error| InputError::of(&error))?;
         let naming = Naming { cluster: topology, mapping: None };
-        let mut named = Self { at_most: self.at_most.clone(), ..Self::default() };
-        named.remove_names(&self.gone(naming));
-        let mut caps = naming.weigh(&named, Sizes::Json("[]"))?.named_caps().clone();
+        let mut caps = naming.caps(&self.current(naming).0)?;
+        if caps.is_empty() {
+            caps.clone_from(topology.named_caps());
+        }
 
         // A volume has the cap 1 in all rules.
         for level in Rules::CAPPED_LEVELS {
@@ -189,7 +190,7 @@ impl RulesFile {
 impl Naming<'_> {
     /// Gives the maximum loads and the caps of a file to a topology with the same services. It
     /// has the weights of the file already.
-    pub(super) fn limit(
+    pub(in crate::files) fn limit(
         self,
         file: &RulesFile,
         topology: Topology,
@@ -211,13 +212,15 @@ impl Naming<'_> {
         }
         // A name overrides `*`, which overrides the list of services.
         let common_max = file.max_load.get(ALL_SERVICES).copied();
-        let mut max_loads: Vec<_> =
-            topology.services().iter().map(|service| common_max.or(service.max_load())).collect();
         let mut by_name = file.max_load.clone();
         by_name.remove(ALL_SERVICES);
-        self.set_by_name(&by_name, &mut max_loads)
-            .map_err(|error| error.about(RuleKey::MaxLoad))?;
-        Ok(topology.with_values(&max_loads, |service, &max_load| service.with_max_load(max_load)))
+        let named = self.by_service(&by_name).map_err(|error| error.about(RuleKey::MaxLoad))?;
+        Ok(topology.with_edited(|services| {
+            for (service, named_max) in services.iter_mut().zip(named) {
+                let max_load = named_max.or(common_max).or(service.max_load());
+                *service = service.clone().with_max_load(max_load);
+            }
+        }))
     }
 
     /// The weights and maximum loads of a file that also apply to services which join later.
@@ -237,10 +240,12 @@ impl Naming<'_> {
         for (name, &max_load) in file.max_load.iter().filter(|(name, _)| *name != ALL_SERVICES) {
             rules.max_loads.extend(domains(name).into_iter().map(|domain| (domain, max_load)));
         }
-        for (name, &number) in &file.weight {
+        for (name, &weight) in &file.weight {
+            let number = number_in(weight, weighted.weight_unit());
             for domain in domains(name) {
                 let mut members = weighted.in_location(&domain).into_iter();
-                let model = members.find(|&member| weighted.at(member).unscaled_weight() == number);
+                let model =
+                    members.find(|&member| Some(weighted.at(member).unscaled_weight()) == number);
                 if let Some(model) = model {
                     rules.weights.insert(domain, weighted.at(model).clone());
                 }

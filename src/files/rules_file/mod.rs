@@ -2,12 +2,11 @@
 
 mod limits;
 mod names;
-mod tags;
+mod sizes;
 mod values;
 mod weights;
 
 pub use limits::Caps;
-pub use tags::Sizes;
 pub(crate) use values::{level_named, names, read_by_name, texts, truth, unquoted, whole};
 
 use std::collections::BTreeMap;
@@ -27,8 +26,8 @@ use self::values::{
     read_some_parsed, read_weights,
 };
 use crate::cluster::{
-    Base, DecimalWeight, Digits, InputError, Level, LoadLevel, MinDist, MissingLocation, RuleKey,
-    Rules, RulesError, RulesObject, Tolerance, Topology, read_services,
+    Base, Digits, InputError, Level, ListOptions, LoadLevel, MinDist, MissingLocation, RuleKey,
+    Rules, RulesError, RulesObject, Size, Tolerance, Topology, read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
@@ -103,20 +102,24 @@ pub struct RulesFile {
     #[serde(alias = "proxy", skip_serializing_if = "Vec::is_empty")]
     #[serde(deserialize_with = "read_proxies")]
     pub proxies: Vec<String>,
-    /// The number of replicas of each base. [`RulesFile::rules_for`] has the default.
+    /// The number of replicas of each base. Defaults to 3, or the larger number that all bases have.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_replicas")]
     pub replicas: Option<u16>,
+    /// The sizes of the services by address or ID, for a list that has neither sizes nor weights.
+    /// [`RulesFile::store_sizes`] takes them from a list that has some.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_weights")]
+    pub size: BTreeMap<String, Size>,
     /// Whether crowded bases are invalid.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
     pub spread: Option<bool>,
     /// How far a load may be outside its fair share.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
     pub tolerance: Option<Tolerance>,
-    /// The weights of services and locations.
+    /// The weights of services and locations. They override sizes, and without a unit they count in theirs.
     #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_weights")]
-    pub weight: BTreeMap<String, DecimalWeight>,
+    pub weight: BTreeMap<String, Size>,
     /// The number in a list of services that is their weight, such as `tag.capacity`. Defaults to
-    /// the [size](crate::parts::ServiceList::size_key).
+    /// the size. It counts when the list is [read](RulesFile::list_options).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub weight_from: Option<String>,
 }
@@ -137,6 +140,16 @@ impl RulesFile {
         }
     }
 
+    /// The options with which to [read](crate::read_services) a list for these rules.
+    #[must_use]
+    pub fn list_options(&self) -> ListOptions<'_> {
+        ListOptions {
+            without_location: self.missing_location(),
+            weight_from: self.weight_from.as_deref(),
+            awaits_rules: true,
+        }
+    }
+
     /// Whether the key `at_most` is empty.
     pub(crate) fn takes_caps_back(&self) -> bool {
         self.at_most.as_ref().is_some_and(Caps::is_empty)
@@ -148,7 +161,11 @@ impl RulesFile {
     ///
     /// [`RulesError`] if no base could ever satisfy them.
     pub fn rules(&self) -> Result<Rules, RulesError> {
-        let replicas = self.replicas.unwrap_or(Rules::default().replicas());
+        self.rules_with(self.replicas)
+    }
+
+    fn rules_with(&self, replicas: Option<u16>) -> Result<Rules, RulesError> {
+        let replicas = replicas.unwrap_or(Rules::default().replicas());
         let degradation = match self.degradation {
             None => 0,
             // This is `replicas - quorum`. With 0 replicas, the conversion below fails.
@@ -168,79 +185,52 @@ impl RulesFile {
         })
     }
 
-    /// The rules for a mapping. If the file states no replicas, they are 3, or the larger number that
-    /// all bases have.
-    ///
-    /// # Errors
-    ///
-    /// Those of [`RulesFile::rules`].
-    pub fn rules_for(&self, mapping: &PrefixMapping) -> Result<Rules, RulesError> {
-        self.completed_by(mapping).rules()
-    }
-
-    /// The file with the digits and the replicas that it leaves to a mapping.
-    pub(crate) fn completed_by(&self, mapping: &PrefixMapping) -> Self {
-        let replicas = self.replicas.or_else(|| {
-            let common = u16::try_from(mapping.common_replicas()?).ok()?;
-            Some(common.max(Rules::default().replicas()))
-        });
-        Self { replicas, digits: Some(mapping.digits()), ..self.clone() }
-    }
-
-    /// The options for a rebalance: the rules, the tolerance, and what is drained and held. The
-    /// mapping of `naming` gives the digits and the replicas that the file doesn't state.
-    /// [`RulesFile::apply`] does all that the command line does.
-    ///
-    /// # Errors
-    ///
-    /// [`InputError`] if the rules are invalid, or a name is unknown.
-    pub fn options(&self, naming: Naming<'_>) -> Result<RebalanceOptions, InputError> {
-        let rules = naming.mapping.map_or_else(|| self.rules(), |mapping| self.rules_for(mapping));
-        let digits = naming.mapping.map_or(self.digits(), PrefixMapping::digits);
+    /// The options of a rebalance: the rules, the tolerance, and what is drained and held.
+    pub(super) fn options(
+        &self,
+        naming: Naming<'_>,
+        mapping: &PrefixMapping,
+    ) -> Result<RebalanceOptions, InputError> {
+        let common = || u16::try_from(mapping.common_replicas()?).ok();
+        let replicas = self.replicas.or_else(|| common().max(Some(Rules::default().replicas())));
+        let rules = self.rules_with(replicas);
+        let rules = rules.map_err(|error| InputError::of(&error).under(error.key()))?;
+        let bases = self.bases(mapping.digits())?;
         let drained = naming.all(&self.drained).map_err(|error| error.about(RuleKey::Drained))?;
         let held = naming.all(&self.held).map_err(|error| error.about(RuleKey::Held))?;
-        Ok(RebalanceOptions::new(rules.map_err(|error| InputError::of(&error))?)
+        Ok(RebalanceOptions::new(rules)
             .tolerance(self.tolerance.unwrap_or_default())
             .drain(drained)
             .hold(held)
-            .hold_bases(self.bases(digits)?))
+            .hold_bases(bases))
     }
 
     /// The held bases.
-    pub(crate) fn bases(&self, digits: Digits) -> Result<Vec<Base>, InputError> {
-        let names = self.held_bases.iter().filter(|name| !name.is_empty());
-        let bases: Result<_, _> = names.map(|name| Base::parse(name, digits)).collect();
-        bases.map_err(|error| InputError::of(&error).about(RuleKey::HeldBases))
+    ///
+    /// # Errors
+    ///
+    /// [`InputError`] with the first name that is no base of these digits.
+    pub fn bases(&self, digits: Digits) -> Result<Vec<Base>, InputError> {
+        let parse = |name: &String| {
+            Base::parse(name, digits).map_err(|error| InputError {
+                unknown: Some(name.as_str().into()),
+                ..InputError::of(&error).about(RuleKey::HeldBases)
+            })
+        };
+        self.held_bases.iter().filter(|name| !name.is_empty()).map(parse).collect()
     }
 
-    /// Reads a list of services. Of the keys of the file, only `location_from_address` applies. The
-    /// file gets the `weight_from` that it leaves to the list.
-    pub(crate) fn read_cluster(&mut self, json: &str) -> Result<Topology, InputError> {
-        let list = read_services(json, self.missing_location())
+    /// Reads the JSON of a list of services.
+    pub(crate) fn read_cluster(&self, json: &str) -> Result<Topology, InputError> {
+        let list = read_services(json, self.list_options())
             .map_err(|error| InputError::of(&error).under("services"))?;
-        if self.weight_from.is_none() {
-            self.weight_from = list.size_key().map(str::to_owned);
-        }
-        let cluster =
-            Topology::new(list).map_err(|error| InputError::new(error).under("services"))?;
-
-        if self.location_from_address == Some(true)
-            && let Some(on_hosts) = cluster.with_host_locations()
-        {
-            return Ok(on_hosts);
-        }
-        Ok(cluster)
+        Topology::new(list).map_err(|error| InputError::new(error).under("services"))
     }
 
-    pub(crate) fn read_mapping(
-        &self,
-        json: &str,
-        cluster: &Topology,
-    ) -> Result<PrefixMapping, InputError> {
-        let mapping = PrefixMapping::from_json(json, Digits::MAX)
-            .and_then(|dump| dump.resolve(cluster).with_digits(self.digits()))
-            .map_err(|error| InputError::of(&error).under("mapping"))?;
-        Ok(if self.digits.is_some() { mapping } else { mapping.with_fewest_digits() })
+    /// The cluster in which bare names are hosts, if the file says so.
+    pub(crate) fn located(&self, cluster: &Topology) -> Topology {
+        let on_hosts = self.location_from_address.filter(|&is_set| is_set);
+        on_hosts.and_then(|_| cluster.with_host_locations()).unwrap_or_else(|| cluster.clone())
     }
 
     /// Takes over all that `later` states, as the command line does with its options. A value
@@ -262,7 +252,8 @@ impl RulesFile {
         #[rustfmt::skip]
         let Self {
             at_most, degradation, digits, drained, held, held_bases, level, location_from_address,
-            max_load, min_dist, namespace, proxies, replicas, spread, tolerance, weight, weight_from,
+            max_load, min_dist, namespace, proxies, replicas, size, spread, tolerance, weight,
+            weight_from,
         } = later.clone();
 
         if let Some(caps) = at_most {
@@ -284,6 +275,7 @@ impl RulesFile {
         self.tolerance = tolerance.or(self.tolerance);
         self.weight_from = weight_from.or(self.weight_from.take());
         self.max_load.extend(max_load);
+        self.size.extend(size);
         self.weight.extend(weight);
         add_names(&mut self.drained, drained);
         add_names(&mut self.held, held);

@@ -15,7 +15,7 @@ const MAX_PARTS: usize = 16;
 
 impl RulesFile {
     /// Checks the names of the file without expanding a pattern. Call this before other methods, if the
-    /// file is from a user. [`RulesFile::apply`] does so.
+    /// file is from a user. [`RulesFile::setup`] does so.
     ///
     /// # Errors
     ///
@@ -23,7 +23,8 @@ impl RulesFile {
     pub fn check_limits(&self) -> Result<(), InputError> {
         let lists = self.drained.iter().chain(&self.held).chain(&self.held_bases);
         let keys = self.weight.keys().chain(self.max_load.keys());
-        let mut count = 0;
+        let mut count = self.size.len();
+        Limit::Names.check(count)?;
         for name in lists.chain(keys).chain(self.named_caps().map(|(name, _)| name)) {
             count += names_of(name)?.len().max(1);
             Limit::Names.check(count)?;
@@ -31,39 +32,22 @@ impl RulesFile {
         Ok(())
     }
 
-    /// The names in the file that the cluster no longer has, in ascending order. They have no
-    /// effect, so that a removed host doesn't block the repair of its bases.
-    ///
-    /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
-    /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
-    /// a name. Outside `at_most`, it also counts if it doesn't look misspelled.
-    /// Each name of a pattern counts by itself.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    /// use meta0::files::RulesFile;
-    /// use meta0::parts::Naming;
-    /// use meta0::{Service, Topology};
-    ///
-    /// let cluster = &Topology::new([Service::new("10.0.0.2:6001", "r1.stor-b.d1".parse()?)])?;
-    /// let mut file: RulesFile = serde_json::from_str(r#"{"drained": ["r1.stor-a", "r1.stor-b"]}"#)?;
-    /// let gone = file.gone(Naming { cluster, mapping: None });
-    /// assert_eq!(gone, ["r1.stor-a"]);
-    ///
-    /// file.remove_names(&gone);
-    /// assert_eq!(file.drained, ["r1.stor-b"]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub fn gone(&self, naming: Naming<'_>) -> Vec<String> {
-        let file = self.expanded(naming);
-        let retired = unknown(naming, &file.drained);
-        let weighted = file.weight.keys();
-        let limited = file.max_load.keys().filter(|name| *name != ALL_SERVICES);
-        let others = unknown(naming, file.held.iter().chain(weighted).chain(limited));
+    /// The rules with the names of each pattern in its place, and without the names that are
+    /// [gone](crate::files::Setup::gone). Also returns these.
+    pub(in crate::files) fn current(&self, naming: Naming<'_>) -> (Self, Vec<String>) {
+        let mut file = self.expanded(naming);
+        let gone = file.gone(naming);
+        file.remove_names(&gone);
+        (file, gone)
+    }
+
+    fn gone(&self, naming: Naming<'_>) -> Vec<String> {
+        let retired = unknown(naming, &self.drained);
+        let weighted = self.weight.keys();
+        let limited = self.max_load.keys().filter(|name| *name != ALL_SERVICES);
+        let others = unknown(naming, self.held.iter().chain(weighted).chain(limited));
         // Any other name in `at_most` may be a misspelled level, whose cap must not be dropped.
-        let capped = unknown(naming, file.named_caps().map(|(name, _)| name));
+        let capped = unknown(naming, self.named_caps().map(|(name, _)| name));
 
         let mut gone = overlapping(&(&others | &capped), &retired);
         gone.extend(others.into_iter().filter(|name| naming.is_gone(name)).chain(retired));
@@ -109,7 +93,7 @@ impl RulesFile {
     }
 
     /// The same rules, with the names of each pattern in its place.
-    pub(super) fn expanded(&self, naming: Naming<'_>) -> Self {
+    fn expanded(&self, naming: Naming<'_>) -> Self {
         let mut file = self.clone();
         file.drained = file.drained.into_iter().unique().collect();
         file.held = file.held.into_iter().unique().collect();

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::{Deserializer, Error, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-use crate::cluster::{DecimalWeight, Digits, Level, LoadLevel, MinDist};
+use crate::cluster::{Digits, Level, LoadLevel, MinDist, Size};
 use crate::util::{Limit, Scalar, Shown, flat, read_whole};
 
 /// A value as text, without quotes and without white space around it.
@@ -163,10 +163,10 @@ pub(super) fn read_proxies<'de, D: Deserializer<'de>>(
 
 pub(super) fn read_weights<'de, D: Deserializer<'de>>(
     deserializer: D,
-) -> Result<BTreeMap<String, DecimalWeight>, D::Error> {
+) -> Result<BTreeMap<String, Size>, D::Error> {
     let mut weights = BTreeMap::new();
     for (name, value) in read_by_name(deserializer)? {
-        let Ok(weight) = DecimalWeight::deserialize(&value) else {
+        let Ok(weight) = Size::deserialize(&value) else {
             return Err(D::Error::custom(invalid_weight_message(&name, &value)));
         };
         weights.insert(name, weight);

@@ -19,7 +19,8 @@ mod outcome;
 mod round;
 
 pub use file::{
-    ExpectedNumber, ExpectedOutcome, FilePart, RoundFile, RoundRebalance, ScenarioFile,
+    ExpectedNumber, ExpectedOutcome, FilePart, PreparedScenario, RoundFile, RoundRebalance,
+    ScenarioFile,
 };
 pub use outcome::Outcome;
 pub use round::Round;

@@ -1,9 +1,11 @@
-//! The finding about a weight that looks like a slip.
+//! The findings about a weight that is a guess, or looks like a slip.
+
+use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
 use super::losses::replicas_down;
-use crate::cluster::{Service, Topology, service_label};
+use crate::cluster::{Service, Size, Topology, WeightOrigin, service_label};
 use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, first_few, grouped, plural};
 
@@ -17,16 +19,49 @@ const VERY_FAR: u32 = 100;
 const EMPTIER: u64 = 5;
 
 pub(super) fn odd_weight(review: &Review) -> Option<Drawback> {
-    if !review.target.has_weights() {
+    let cluster = &review.target;
+    let held =
+        BTreeSet::from_iter(review.options.get_hold().iter().flat_map(|name| cluster.select(name)));
+    let is_open = |service: &Service| {
+        service.is_open()
+            && (held.is_empty()
+                || cluster.find(service.address()).is_none_or(|index| !held.contains(&index)))
+    };
+    if let Some(drawback) = guessed_sizes(cluster, is_open) {
+        return Some(drawback);
+    }
+    if !cluster.has_weights() {
         return None;
     }
-    blank_weights(&review.target).or_else(|| nearly_empty(review))
+    if let Some((text, services)) = cluster.mixed_units(is_open) {
+        let names = services.map(Service::address);
+        return Some(Drawback::warning(Concern::OddWeight, text).with_names(names));
+    }
+    blank_weights(cluster).or_else(|| nearly_empty(review))
+}
+
+/// The services that can get replicas, and have no size in the rules.
+fn guessed_sizes(cluster: &Topology, is_open: impl Fn(&Service) -> bool) -> Option<Drawback> {
+    let is_guessed =
+        |service: &&Service| *service.weight_origin() == WeightOrigin::NoSize && is_open(service);
+    let guessed: Vec<_> = cluster.services().iter().filter(is_guessed).collect();
+    let usual = Size { number: guessed.first()?.unscaled_weight(), unit: cluster.weight_unit() };
+    let names = guessed.iter().map(|service| service.address());
+    let text = format!(
+        "the rules have no size for {} ({}), so {} as {usual}",
+        plural(guessed.len(), "service"),
+        first_few(names.clone().map(Shown), 3),
+        if guessed.len() == 1 { "it counts" } else { "each counts" },
+    );
+    Some(Drawback::warning(Concern::NoSize, text).with_names(names))
 }
 
 /// The blank weights of a list, unless it only marks a few larger services.
 fn blank_weights(cluster: &Topology) -> Option<Drawback> {
-    let (blank, others): (Vec<_>, Vec<_>) =
-        cluster.services().iter().partition(|service| service.has_blank_weight());
+    let (blank, others): (Vec<_>, Vec<_>) = cluster
+        .services()
+        .iter()
+        .partition(|service| *service.weight_origin() == WeightOrigin::Blank);
     let default = weight(blank.first()?);
     let next = others.iter().copied().map(weight).filter(|&other| other != default).min()?;
     if blank.len() > others.len() && next <= FAR * default {

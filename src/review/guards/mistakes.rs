@@ -1,12 +1,12 @@
 //! Valid input that looks like a mistake. A plan for a truncated dump, or with forgotten digits,
 //! can lose data.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::Serialize;
 
-use crate::cluster::{Base, Digits, Topology};
+use crate::cluster::{Base, Digits, InputError, Prefix, Service, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 use crate::util::{Brief, Shown, debug_struct, first_few, grouped, plural};
@@ -37,10 +37,21 @@ pub enum Mistake {
         /// The digits of the mapping.
         digits: Digits,
     },
-    /// Most bases have another number of replicas than the rules want.
+    /// The mapping fits fewer digits, except for at most one in a hundred of its prefixes. A plan would
+    /// split bases.
+    #[non_exhaustive]
+    StrayPrefixes {
+        /// The digits that the other prefixes fit.
+        fits: Digits,
+        /// The digits of the mapping.
+        digits: Digits,
+        /// The prefixes with other services than most of their base, ascending.
+        prefixes: Vec<Prefix>,
+    },
+    /// Most bases have one other number of replicas than the rules want, or any larger numbers.
     #[non_exhaustive]
     OtherReplicas {
-        /// The number that most bases have.
+        /// The most frequent of these numbers; the largest, if several are as frequent.
         replicas: usize,
         /// The number of these bases.
         bases: usize,
@@ -48,7 +59,7 @@ pub enum Mistake {
         all: usize,
     },
     /// More than a tenth of all replicas are on services that the topology lacks, as with a
-    /// truncated list.
+    /// truncated list. One replica is enough if its service [is up](Topology::with_states_of).
     #[non_exhaustive]
     UnknownServices {
         /// Their names, ascending.
@@ -57,6 +68,19 @@ pub enum Mistake {
         replicas: usize,
         /// The number of all replicas.
         all: usize,
+        /// Whether one of these services is known to be up.
+        is_one_up: bool,
+    },
+    /// The list has sizes, but none for some services that can get replicas. They count with the size of
+    /// most others.
+    #[non_exhaustive]
+    NoSize {
+        /// Their addresses, ascending.
+        services: Vec<String>,
+        /// The place of the first one's size in the list, and what is there.
+        cause: String,
+        /// How to write it, if it is nearly right.
+        remedy: Option<String>,
     },
     /// Some bases have no replica that is up. [`RebalanceOptions::dead`] says what to do.
     #[non_exhaustive]
@@ -89,8 +113,17 @@ impl fmt::Debug for Mistake {
             Self::OtherReplicas { replicas, bases, all } => {
                 debug_struct!(f, OtherReplicas { replicas, bases, all })
             }
-            Self::UnknownServices { services, replicas, all } => {
-                debug_struct!(f, UnknownServices { services: Brief(services), replicas, all })
+            Self::StrayPrefixes { fits, digits, prefixes } => {
+                debug_struct!(f, StrayPrefixes { fits, digits, prefixes: Brief(prefixes) })
+            }
+            Self::UnknownServices { services, replicas, all, is_one_up } => {
+                debug_struct!(
+                    f,
+                    UnknownServices { services: Brief(services), replicas, all, is_one_up }
+                )
+            }
+            Self::NoSize { services, cause, remedy } => {
+                debug_struct!(f, NoSize { services: Brief(services), cause, remedy })
             }
             Self::DeadBases { bases } => debug_struct!(f, DeadBases { bases: Brief(bases) }),
             Self::HeldBase { base } => debug_struct!(f, HeldBase { base }),
@@ -107,7 +140,7 @@ impl PrefixMapping {
     /// unless it is empty: the operations refuse only to give up data.
     ///
     /// Unknown services that the options drain or hold are no mistake, nor are held dead bases, or
-    /// dead and missing bases for which an option says what to do.
+    /// dead and missing bases for which an option says what to do. Drained and held services need no size.
     ///
     /// # Examples
     ///
@@ -126,10 +159,11 @@ impl PrefixMapping {
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
         let found = [
             self.missing_bases_mistake(options),
-            self.fewer_digits_mistake(),
+            self.fewer_digits_mistake().or_else(|| self.stray_prefixes_mistake()),
             self.other_replicas_mistake(options.get_rules().replicas().into()),
             self.unknown_services_mistake(topology, options),
             self.dead_bases_mistake(topology, options),
+            Mistake::of_sizes(topology, options),
         ];
         found.into_iter().flatten().collect()
     }
@@ -151,18 +185,23 @@ impl PrefixMapping {
         Some(Mistake::FewerDigits { fits, digits: self.digits() })
     }
 
+    fn stray_prefixes_mistake(&self) -> Option<Mistake> {
+        let (fits, strays) = self.digits_despite_strays()?;
+        let prefixes = strays.into_iter().flat_map(Base::prefixes).collect();
+        Some(Mistake::StrayPrefixes { fits, digits: self.digits(), prefixes })
+    }
+
     fn other_replicas_mistake(&self, wanted: usize) -> Option<Mistake> {
         let mut bases_by_replicas = vec![0; self.width() + 1];
         self.rows().for_each(|row| bases_by_replicas[row.len()] += 1);
         // The bases without replicas are missing, which is a mistake of its own.
         let all = self.num_bases() - bases_by_replicas[0];
-        for (replicas, bases) in bases_by_replicas.into_iter().enumerate().skip(1) {
-            let is_majority = bases * 2 > all;
-            if replicas != wanted && is_majority {
-                return Some(Mistake::OtherReplicas { replicas, bases, all });
-            }
-        }
-        None
+        let excessive: usize = bases_by_replicas.iter().skip(wanted + 1).sum();
+        let are_most_excessive = excessive * 2 > all;
+        let fewest = if are_most_excessive { wanted + 1 } else { 1 };
+        let (bases, replicas) = bases_by_replicas.into_iter().zip(0..).skip(fewest).max()?;
+        let is_other = are_most_excessive || (replicas != wanted && bases * 2 > all);
+        is_other.then_some(Mistake::OtherReplicas { replicas, bases, all })
     }
 
     fn unknown_services_mistake(
@@ -188,7 +227,9 @@ impl PrefixMapping {
                 replicas += load;
             }
         }
-        (replicas * 10 > all).then_some(Mistake::UnknownServices { services, replicas, all })
+        let is_one_up = services.iter().any(|name| topology.is_up_and_unlisted(name));
+        let is_suspicious = is_one_up || replicas * 10 > all;
+        is_suspicious.then_some(Mistake::UnknownServices { services, replicas, all, is_one_up })
     }
 
     fn dead_bases_mistake(
@@ -206,7 +247,33 @@ impl PrefixMapping {
     }
 }
 
+/// The services that can get replicas and have no size in their list, each with the reason.
+pub(crate) fn without_size<'a>(
+    topology: &'a Topology,
+    options: &RebalanceOptions,
+) -> Vec<(&'a Service, &'a InputError)> {
+    let errors =
+        topology.numbered().filter_map(|(index, service)| Some((index, service.size_error()?)));
+    let mut errors: BTreeMap<_, _> = errors.collect();
+    if !errors.is_empty() {
+        for name in options.get_drain().iter().chain(options.get_hold()) {
+            topology.select(name).iter().for_each(|closed| _ = errors.remove(closed));
+        }
+    }
+    errors.into_iter().map(|(index, error)| (topology.at(index), error)).collect()
+}
+
 impl Mistake {
+    pub(in crate::review) fn of_sizes(
+        topology: &Topology,
+        options: &RebalanceOptions,
+    ) -> Option<Self> {
+        let lacking = without_size(topology, options);
+        let (_, first) = lacking.first()?;
+        let services = lacking.iter().map(|(service, _)| service.address().to_owned()).collect();
+        Some(Self::NoSize { services, cause: first.reason.clone(), remedy: first.hint.clone() })
+    }
+
     /// What looks wrong: the first part of the message.
     #[must_use]
     pub fn fact(&self) -> String {
@@ -230,7 +297,22 @@ impl Mistake {
                 let all = plural(*all, "base");
                 format!("{} of {all} have {}", grouped(*bases), plural(*replicas, "replica"))
             }
-            Self::UnknownServices { services, replicas, all } => format!(
+            Self::StrayPrefixes { fits, prefixes, .. } => format!(
+                "the mapping looks like one with {}, except for {} ({})",
+                plural(fits.get(), "digit"),
+                if prefixes.len() == 1 {
+                    "1 prefix".to_owned()
+                } else {
+                    format!("{} prefixes", grouped(prefixes.len()))
+                },
+                first_few(prefixes.iter(), SHOWN)
+            ),
+            Self::NoSize { services, .. } => format!(
+                "the list has no size for {} ({})",
+                plural(services.len(), "service"),
+                first_few(services.iter().map(|name| Shown(name)), SHOWN)
+            ),
+            Self::UnknownServices { services, replicas, all, .. } => format!(
                 "{} of {} are on {} missing from the list ({})",
                 grouped(*replicas),
                 plural(*all, "replica"),
@@ -261,6 +343,10 @@ impl Mistake {
                 )
             }
             Self::MissingBases { .. } => "is it a truncated dump?".to_owned(),
+            Self::NoSize { cause, .. } => Shown(cause).to_string(),
+            Self::UnknownServices { is_one_up: true, .. } => {
+                "the namespace lists one of them as up".to_owned()
+            }
             Self::UnknownServices { .. } => "is it truncated, or for another namespace?".to_owned(),
             Self::DeadBases { .. } => {
                 "none of their services is up, so nothing can be copied".to_owned()

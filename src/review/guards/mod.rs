@@ -13,3 +13,4 @@ pub use safety::Safety;
 
 pub(crate) use decline::{Baseline, Decline, SEARCH_STEPS, State, is_within};
 pub(crate) use exposure::Exposure;
+pub(crate) use mistakes::without_size;

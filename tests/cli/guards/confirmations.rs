@@ -82,8 +82,8 @@ fn every_command_asks_the_same_in_the_same_words() {
             "scenario",
         ] {
             let given = if command == "scenario" { "story.json" } else { &given };
-            // Figures for other replicas than those of the mapping would be no answer.
-            if about == "replicas" {
+            // Figures for other replicas than those of the mapping would be no answer. A check takes those.
+            if about == "replicas" && command != "check" {
                 assert_eq!(refused(&format!("{command} {given}")), asked, "{command}");
                 continue;
             }

@@ -44,9 +44,9 @@ fn a_tag_that_some_services_lack_is_not_taken_for_misspelled() {
     let list = r#"[{"addr": "a", "score": 9, "tags": {"tag.loc": "h1.v", "tag.size": 1}},
         {"addr": "b", "score": 9, "tags": {"tag.loc": "h2.v"}}]"#;
     fs::write(folder.path().join("s.json"), list).unwrap();
-    for (tag, hint) in [("tag.size", "a weight of their own"), ("tag.sise", "numbers: tag.size")] {
-        let text =
-            complaint(meta0(&format!("check {input} --weight-from {tag}")).current_dir(&folder), 2);
+    for (tag, hint) in [("tag.size", "--weight \"b=N\""), ("tag.sise", "numbers: tag.size")] {
+        let command = format!("rebalance {input} --replicas 2 --weight-from {tag}");
+        let text = complaint(meta0(&command).current_dir(&folder), 2);
         assert!(text.contains(hint), "{text}");
     }
 }

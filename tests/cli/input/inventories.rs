@@ -150,17 +150,19 @@ fn the_whole_column_decides_what_a_number_means() {
         ["960", "1 920"],
         ["960.000", "1.920.000"],
         ["0.96", "1.920"],
-        ["1.500", "3"],
-        ["1.819", "3.638"],
+        ["1.500", "3.0"],
+        ["1.8190", "3.638"],
         ["960 GB", "1.92 TB"],
+        ["960", "1.92 TB"],
         ["960Go", "1,92 To"],
         ["512 GiB", "1 TiB"],
     ] {
         assert!(mapping(sizes) == wanted, "{sizes:?}");
     }
     assert_rejected(list(["960", "1.920"]), "--weight-from gb", "1.92 or 1920");
+    assert_rejected(list(["1.500", "3"]), "--weight-from gb", "1.5 or 1500");
+    assert_rejected(list(["7.680", "15.360"]), "--weight-from gb", "7.68 or 7680");
     assert_rejected("address;host;max_load\na:1;a;5.000", "", "5 or 5000");
-    assert_rejected(list(["960", "1.92 TB"]), "--weight-from gb", "line 2 has 960 without a unit");
     // Nothing reads the column.
     report_of(&list(["960", "1.920"]), "");
 }

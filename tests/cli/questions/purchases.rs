@@ -124,24 +124,19 @@ fn a_figure_without_weights_names_its_assumption() {
 }
 
 #[test]
-fn a_rules_file_takes_a_size_unless_its_column_names_another_unit() {
-    let store = |column: &str| meta0(&format!("rules --weight-from {column} --weight h=3840GB"));
-    assert!(answer(&mut store("size_tb"), 0).contains("3.84"));
-    assert!(complaint(&mut store("size_gb"), 2).contains("write 3840,"));
-
-    let output = store("size").assert().code(0).get_output().clone();
-    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["weight"]["h"], 3.84);
-    assert!(String::from_utf8(output.stderr).unwrap().contains("stored as 3.84, in TB"));
+fn a_rules_file_keeps_the_unit_of_a_size() {
+    let file = answer(&mut meta0("rules --weight-from size_tb --weight h=3840GB"), 0);
+    assert_eq!(serde_json::from_str::<Value>(&file).unwrap()["weight"]["h"], "3840 GB");
 }
 
 #[test]
-fn a_stored_size_beside_a_list_in_gb_gets_a_warning() {
+fn a_stored_weight_in_tb_beside_a_list_in_gb_gets_a_warning() {
     let list = "address,host,size\na:1,a,960\nb:1,b,960\nc:1,c,960\nd:1,d,960\n";
     let (folder, _) = folder_with("s", list);
-    let store = "rules --digits 2 --level cluster --weight-from size --weight a=4TB -o r";
+    let store = "rules --digits 2 --level cluster --weight-from size --weight a=4 -o r";
     meta0(store).current_dir(&folder).assert().code(0);
     let report = answer(meta0("bootstrap --services s --rules r").current_dir(&folder), 0);
-    assert!(report.starts_with("OK, BUT the weight 4 leaves a:1"), "{report}");
+    assert!(report.starts_with("OK, BUT the sizes seem to have different units"), "{report}");
 }
 
 #[test]
@@ -159,12 +154,12 @@ fn a_weight_can_have_the_units_of_its_column() {
     let with =
         |weight: &str, status| cluster.text(&format!("rebalance --weight a={weight}"), status);
     assert_eq!(with("1920GB", 0), with("1.92", 0));
-    assert!(with("1TiB", 2).contains("hint: write 1.099511627776, without a unit"));
-    Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "").assert_says(
-        "check --weight a:1=960GB",
-        2,
-        "have none",
-    );
+    assert_eq!(with("1TiB", 0), with("1.099511627776", 0));
+    let without_sizes = Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "");
+    without_sizes.assert_says("check --weight a:1=960GB", 0, "have no size for 2 services");
+    without_sizes.assert_says("check --weight {a,b,c}=960GB", 0, " of 2.88 TB usable");
+    let with_weights = Cluster::new("address,host,weight\na:1,a,1\nb:1,b,2\nc:1,c,2\n", "");
+    with_weights.assert_says("check --weight a:1=960GB", 2, "have none");
 }
 
 #[test]
@@ -220,7 +215,7 @@ fn the_name_of_a_column_tells_disk_sizes_from_other_amounts() {
         let list = format!("address,host,{column}\na:1,a,10\nb:1,b,10\nc:1,c,25\n");
         Cluster::new(&list, "").text("check", 0).contains("--weight-from")
     };
-    for disk in ["TB", "Disk TB", "SSD (GiB)", "Volume size", "Usable TB", "Total GB"] {
+    for disk in ["TB", "Disk TB", "SSD (GiB)", "Usable TB", "Total GB"] {
         assert!(is_offered(disk), "{disk}");
     }
     for memory in ["TotalRAM GB", "NVRAM (GiB)", "PhysicalMemory GB", "Hauptspeicher GB"] {
@@ -244,12 +239,14 @@ fn an_error_names_the_size_that_differs_from_its_column() {
         let command = "bootstrap --services - --digits 1 --weight-from size";
         complaint(meta0(command).write_stdin(list), 2)
     };
-    for bare in ["4", "0.000"] {
-        let error = refusal(["3.5 TB", "3.5 TB", bare]);
-        assert!(error.contains(&format!("line 4 has {bare} without a unit")), "{error}");
+    for (sizes, line, cell) in [
+        (["3.5 TB", "3.5 TB", "4"], 4, "4"),
+        (["3.5 TB", "3.5 TB", "0.000"], 4, "0.000"),
+        (["3.5", "4 TB", "3.5"], 3, "4 TB"),
+    ] {
+        let error = refusal(sizes);
+        assert!(error.contains(&format!("line {line} has {cell:?}")), "{error}");
     }
-    let error = refusal(["3.5", "4 TB", "3.5"]);
-    assert!(error.contains("line 2 has 3.5 without a unit"), "{error}");
 }
 
 #[test]

@@ -120,7 +120,8 @@ fn digits_and_replicas_come_from_the_mapping() {
 #[test]
 fn no_question_has_figures_for_replicas_that_the_mapping_contradicts() {
     let cluster = Cluster::new(&racks(&[2; 5]), "--replicas 2");
-    for command in ["check", "lose h1", "grow r5.h.d", "outlive 1 rack", "rebalance"] {
+    assert!(cluster.text("check", 0).contains("2 replicas (as in the mapping)"));
+    for command in ["lose h1", "grow r5.h.d", "outlive 1 rack", "rebalance"] {
         let error = complaint(&mut cluster.command(command), 2);
         assert!(error.contains("use --replicas 2 to keep this"), "{command}: {error}");
     }

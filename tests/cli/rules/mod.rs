@@ -6,5 +6,6 @@ mod file;
 mod options;
 mod retired;
 mod sites;
+mod sizes;
 mod spread;
 mod weights;

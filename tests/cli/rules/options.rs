@@ -138,11 +138,11 @@ fn every_rule_is_in_its_file_and_in_reports() {
     let help = String::from_utf8(help).unwrap();
     let (options, _) = help.split_once("Print help").unwrap();
     let options = options.lines().filter(|line| line.starts_with("      --"));
-    // The others are --rules, --remove, --namespace, --proxy, --spread and the two for weights, which
-    // have tests of their own.
+    // The others are --rules, --services, --remove, --namespace, --proxy, --spread and the two for weights,
+    // which have tests of their own.
     assert_eq!(
         options.count(),
-        OPTIONS.len() + 7,
+        OPTIONS.len() + 8,
         "an option is missing here, or in EVERYDAY: {help}"
     );
 }
@@ -187,17 +187,14 @@ fn every_command_accepts_a_whole_description() {
         let output = meta0(&format!("{command} {ALL}")).current_dir(&folder).output().unwrap();
         let errors = String::from_utf8(output.stderr).unwrap();
         assert!(matches!(output.status.code(), Some(0 | 1)), "{command}: {errors}");
-        // `rules` says that it can't store --services.
+        // `rules` says that the list has no sizes to store.
         assert_eq!(errors.is_empty(), command != "rules", "{command}: {errors}");
     }
 }
 
 #[test]
 fn rules_names_each_option_that_it_does_not_store() {
-    for (option, value) in [("--services", "s.json"), ("--timeout", "5s")] {
-        let output = meta0(&format!("rules {option} {value}")).output().unwrap();
-        assert_eq!(output.status.code(), Some(0));
-        assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), json!({}));
-        assert!(String::from_utf8(output.stderr).unwrap().contains(option), "{option}");
-    }
+    let output = meta0("rules --timeout 5s").assert().code(0).get_output().clone();
+    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap(), json!({}));
+    assert!(String::from_utf8(output.stderr).unwrap().contains("--timeout"));
 }

@@ -126,19 +126,13 @@ fn what_is_no_weight_is_refused() {
         ("--weight a:1", "above 0"),
         ("--weight a:1=65536", "1 to 65535"),
         ("--weight x=2", "--weight: no service or location is named \"x\""),
-        (
-            "--weight-from tag.bytes",
-            "--weight-from tag.bytes: 2 of 4 services have no such value: c:1, d:1",
-        ),
+        ("--weight-from tag.bytes", "no size for 2 services (c:1, d:1)"),
         (
             "--weight-from tag.bytes --weight c:1=4 --weight d:1=4",
             "--weight: c:1=4 is less than a thousandth of every value in the list",
         ),
         ("--weight-from bytes", "hint: the list has these numbers: tag.bytes"),
-        (
-            "--weight-from tag.loc",
-            "service a:1 has the value \"r1.h1.d\": expected a number above 0",
-        ),
+        ("--weight-from tag.loc", "service a:1 has \"r1.h1.d\" under"),
     ] {
         let command = format!("bootstrap {GIVEN} {options}");
         let error = complaint(meta0(&command).current_dir(&folder), 2);

@@ -79,7 +79,7 @@ fn a_pattern_keeps_its_known_names_after_thousands_of_unknown_ones() {
     let mut patterns = (0..12).map(|rack| format!("r{rack}.h{{1..1000}}")).collect_vec();
     patterns.push("r.h{1..1000}".to_owned());
     let mut file: RulesFile = serde_json::from_value(json!({"drained": patterns})).unwrap();
-    let gone = file.gone(Naming { cluster, mapping: None });
+    let gone = file.setup(cluster, PrefixMapping::new(digits(0))).unwrap().gone;
     assert!(gone.contains(&"r0.h7".to_owned()) && gone.contains(&"r11.h1000".to_owned()));
     file.remove_names(&gone);
     assert_eq!(file.drained, ["r.h500"]);

@@ -1,13 +1,12 @@
 //! Tests rules files, and the changes of rules in scenario files, on examples.
 
 use serde_json::json;
-use std::num::NonZeroU64;
 
 use meta0::files::{Degradation, RulesFile, Setup};
 use meta0::parts::{Naming, RuleKey};
 use meta0::questions::ScenarioFile;
 use meta0::review::Wish;
-use meta0::{Base, Level, RebalanceOptions, Rules, Tolerance};
+use meta0::{Base, Level, PrefixMapping, RebalanceOptions, Rules, Service, Tolerance};
 
 use crate::notation::{mapping, rules, topology};
 
@@ -33,7 +32,7 @@ fn a_rules_file_gives_the_options_of_its_keys() {
         .tolerance(Tolerance::new(1, 20).unwrap())
         .hold_bases(Base::parse("0F", file.digits()));
     let cluster = &topology("a=h1.d b=h2.d");
-    assert_eq!(file.options(Naming { cluster, mapping: None }).unwrap(), expected);
+    assert_eq!(file.setup(cluster, PrefixMapping::new(file.digits())).unwrap().options, expected);
 
     let written = serde_json::to_string(&file).unwrap();
     assert_eq!(read(&written), file);
@@ -55,7 +54,9 @@ fn the_weight_of_a_service_overrides_that_of_its_host() {
 fn invalid_weights_are_refused() {
     assert_eq!(weights(r#"{"weight": {"a": 65535}}"#), Ok(vec![65_535, 1, 1]));
     assert_eq!(weights(r#"{"weight": {"a": 65536}}"#), Err(Some(RuleKey::Weight)));
-    assert_eq!(weights(r#"{"weight": {"x": 2}}"#), Err(Some(RuleKey::Weight)));
+    let misspelled = read(r#"{"weight": {"sotre": 2}}"#);
+    let error = crate::notation::weighed(&misspelled, &topology("a=store.d")).unwrap_err();
+    assert_eq!(error.rule, Some(RuleKey::Weight));
     assert_eq!(weights(r#"{"weight_from": "t"}"#), Err(Some(RuleKey::WeightFrom)));
 }
 
@@ -88,7 +89,7 @@ fn read_scenario(rules: &str) -> serde_json::Result<ScenarioFile> {
 #[test]
 fn a_round_changes_the_rules_and_keeps_the_weights() {
     let mut file = RulesFile::default();
-    file.weight.insert("a".to_owned(), NonZeroU64::MIN.into());
+    file.weight.insert("a".to_owned(), "1".parse().unwrap());
     file.degradation = Some(Degradation::Domains(1));
 
     let scenario = read_scenario(r#"{"replicas": 5, "degradation": 2}"#).unwrap();
@@ -182,7 +183,7 @@ fn a_merge_of_exact_names_replaces_a_number_under_any_spelling() {
 }
 
 #[test]
-fn an_assigned_topology_gets_the_weights_of_the_rules() {
+fn an_assigned_topology_keeps_the_weights_of_the_rules_or_is_refused() {
     let services = r#"[{"address": "a", "location": "h1.d", "tags": {"tag.size": 3}},
         {"address": "b", "location": "h2.d", "tags": {"tag.size": 1}}]"#;
     for weights in [r#""weight": {"a": 3}"#, r#""weight_from": "tag.size""#] {
@@ -192,11 +193,26 @@ fn an_assigned_topology_gets_the_weights_of_the_rules() {
         let moves =
             |setup: &Setup| setup.review(&Wish::rebalance()).map(|review| review.plan.moves()).ok();
 
-        setup.topology = topology("a=h1.d b=h2.d");
+        let own = setup.topology.clone();
+        setup.topology = own.with_up("b", true).unwrap();
         assert_eq!(moves(&setup), Some(0), "{weights}");
-        // The weight 1 gives `c` 3 of 16 bases. The list has no size for it, and none is guessed.
-        setup.topology = topology("a=h1.d b=h2.d c=h3.d");
-        assert_eq!(moves(&setup), file.weight_from.is_none().then_some(3), "{weights}");
+        let joined = own.with(Service::new("c", "h3.d".parse().unwrap())).unwrap();
+        for other in [topology("a=h1.d b=h2.d"), joined] {
+            setup.topology = other;
+            assert_eq!(moves(&setup), None, "{weights}");
+        }
+    }
+}
+
+#[test]
+fn an_assigned_topology_is_refused_if_it_lacks_a_limit_of_the_rules() {
+    let cluster = topology("a=s1.r.h1.d b=s1.r.h2.d c=s2.r.h3.d d=s2.r.h4.d");
+    for (text, is_refused) in
+        [("{}", false), (r#"{"at_most": {"s1": 1}}"#, true), (r#"{"max_load": {"a": 9}}"#, true)]
+    {
+        let mut setup = read(text).setup(&cluster, mapping(0, ": a c d")).unwrap();
+        setup.topology = cluster.clone();
+        assert_eq!(setup.review(&Wish::rebalance()).is_err(), is_refused, "{text}");
     }
 }
 

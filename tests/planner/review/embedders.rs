@@ -3,7 +3,6 @@
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::parts::Naming;
 use meta0::questions::{Round, Scenario};
 use meta0::review::Mistake;
 use meta0::review::{Concern, Objection, Review, Verdict, Wish};
@@ -67,11 +66,7 @@ fn an_edited_setup_has_the_review_of_a_fresh_one() {
         if scene.operation == Operation::Bootstrap || scene.seed % depth::pick(8, 4) > 0 {
             return;
         }
-        let cluster = scene.setup().topology;
-        let options = scene
-            .rules
-            .options(Naming { cluster: &cluster, mapping: Some(&scene.mapping) })
-            .unwrap();
+        let Setup { topology: cluster, options, .. } = scene.setup();
         let fresh = Setup::new(cluster.clone(), scene.mapping.clone(), options.clone());
         let expected = to_json(&fresh.review(&scene.wish));
 

@@ -99,14 +99,9 @@ fn each_loss_has_the_number_of_bases_of_the_recount() {
                 .partition(|risk| risk.text.starts_with("after all plans"));
             assert_numbers(&next, &advice.review);
             if !last.is_empty() {
-                let mut setup = scene.setup();
-                setup.topology = advice.review.topology.clone();
-                setup.options = advice
-                    .review
-                    .options
-                    .clone()
-                    .max_moves(usize::MAX)
-                    .max_moves_per_base(usize::MAX);
+                let Review { topology, options, .. } = advice.review.clone();
+                let options = options.max_moves(usize::MAX).max_moves_per_base(usize::MAX);
+                let setup = meta0::files::Setup::new(topology, scene.setup().mapping, options);
                 assert_numbers(&last, &setup.review(&scene.wish).unwrap());
             }
         }

@@ -35,6 +35,7 @@ fn folder() -> TempDir {
         fs::copy(file("mapping.json"), file(copy)).unwrap();
     }
     fs::copy(file("services.json"), file("services-now.json")).unwrap();
+    fs::copy(fixture("services-12.csv"), file("services.csv")).unwrap();
     folder
 }
 

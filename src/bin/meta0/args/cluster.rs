@@ -1,29 +1,33 @@
 //! The cluster of a command.
 
+use meta0::parts::{ListOptions, Unit};
 use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 
 use crate::cluster::planned::Added;
+use crate::cluster::topology::{find_service, takes_replicas};
 use crate::cluster::warnings::location_warnings;
 use crate::failure::Failure;
-use crate::input::{ANY_LOCATIONS, Input, List, ListOptions, Listed, Unit};
-use crate::text::note::Note;
+use crate::input::{ANY_LOCATIONS, Input};
+use crate::text::note::{About, Note};
+use crate::text::words::{agree, first_names};
+
+/// The subject of the fact about the unit of the sizes.
+const UNIT: About = About::Other("weights");
 
 /// The cluster of a list of services, and further facts about the list.
 #[derive(Debug, Clone)]
 pub(crate) struct Cluster {
+    /// The services as they are listed. A setup has them with the values of the rules.
     pub(crate) topology: Topology,
     /// What was skipped or ignored in the list. Every report has these notes.
     pub(crate) notes: Vec<Note>,
     /// Whether --location-from-address is given, and has changed no location.
     pub(crate) is_host_option_unused: bool,
-    pub(crate) list: List,
-    /// The column with the sizes, if they are the weights by default.
-    pub(crate) size_key: Option<String>,
+    /// The column or tag with the sizes, or the words for those of the rules.
+    pub(crate) weight_source: Option<String>,
     /// The columns of the list that have different sizes, and are not its weights.
     pub(crate) size_columns: Vec<String>,
-    /// The unit of the column of --weight-from, if it has sizes with units.
-    pub(crate) unit: Option<Unit>,
     /// The services with the sizes of the list and the rules file, if --weight may resize some.
     pub(crate) unresized: Option<Topology>,
     /// A note about names of the rules file that the list lacks.
@@ -41,10 +45,8 @@ impl Cluster {
             topology: Topology::new([]).expect("no services have no conflict"),
             notes: Vec::new(),
             is_host_option_unused: false,
-            list: List::Json("[]".to_owned()),
-            size_key: None,
+            weight_source: None,
             size_columns: Vec::new(),
-            unit: None,
             unresized: None,
             obsolete: None,
             added: Vec::new(),
@@ -59,16 +61,36 @@ impl Cluster {
 }
 
 impl Input {
-    /// Reads a list of services for a command that doesn't need their locations. Also returns the
-    /// notes about the list.
-    pub(crate) fn read_topology(&self) -> Result<(Topology, Vec<Note>), Failure> {
-        let cluster = self.read_cluster(ANY_LOCATIONS)?;
-        Ok((cluster.topology, cluster.notes))
+    /// Reads a list of services for a command that needs neither their locations nor their sizes. Also
+    /// returns the notes about the list.
+    pub(crate) fn read_topology(
+        &self,
+        states: Option<&Self>,
+    ) -> Result<(Topology, Vec<Note>), Failure> {
+        let mut cluster = self.read_cluster(ANY_LOCATIONS, states)?;
+        cluster.notes.retain(|note| note.about != UNIT);
+        Ok((cluster.topology.without_sizes(), cluster.notes))
     }
 
-    pub(crate) fn read_cluster(&self, options: ListOptions<'_>) -> Result<Cluster, Failure> {
-        let Listed { services, list, size_key, facts } = self.read_list(options)?;
+    /// `states` is the list of a namespace, if this says what is down or locked.
+    pub(crate) fn read_cluster(
+        &self,
+        options: ListOptions<'_>,
+        states: Option<&Self>,
+    ) -> Result<Cluster, Failure> {
+        let (services, mut facts) = self.read_list(options)?;
+        let weight_source = services.size_key().map(str::to_owned);
         let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
+        if let Some(unit) = topology.weight_unit()
+            && weight_source.as_deref().and_then(Unit::in_name) != Some(unit)
+        {
+            facts.notes.push(Note::fact(UNIT, format!("the unit of --weight is {}", unit.name())));
+        }
+        if let Some(states) = states {
+            let (current, _) = states.read_topology(None)?;
+            facts.notes.extend(self.open_again_note(&topology, &current));
+            topology = topology.with_states_of(&current).map_err(|error| self.failure(&error))?;
+        }
 
         // `--location-from-address` has two effects: it reads bare names as hosts, and it has given
         // the host of its address to each service without a location.
@@ -83,12 +105,27 @@ impl Input {
             topology,
             notes: facts.notes,
             is_host_option_unused,
-            list,
-            size_key,
+            weight_source,
             size_columns: facts.size_columns,
-            unit: facts.unit,
             ..Cluster::without_list()
         })
+    }
+
+    /// A note about the services that only this list has as down or locked.
+    fn open_again_note(&self, listed: &Topology, current: &Topology) -> Option<Note> {
+        let closed = listed.services().iter().filter(|service| !takes_replicas(service));
+        let is_open = |name: &&str| find_service(current, name).is_some_and(takes_replicas);
+        let names: Vec<_> = closed.map(Service::address).filter(is_open).collect();
+        if names.is_empty() {
+            return None;
+        }
+        let subject = agree(names.len(), "service is", "services are");
+        let text = format!(
+            "{subject} available in the namespace, but not in {self}: {}",
+            first_names(&names)
+        );
+        let hint = "the namespace counts. To overrule it, use --down, --drain or --hold";
+        Some(Note::with_hint("list", text, hint))
     }
 }
 

@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::Setup;
 use meta0::reports::BreachKind;
-use meta0::review::Mistake;
+use meta0::review::{Concern, Mistake};
 use meta0::{
     Base, DeadBases, Digits, Level, MissingBases, PrefixMapping, RebalanceOptions, Rules, Topology,
 };
@@ -17,6 +17,7 @@ use crate::cluster::topology::has_level;
 use crate::failure::Failure;
 use crate::live::running::{SETTLE, STOP_FOR_REPAIR};
 use crate::text::note::{About, Note};
+use crate::text::words::quoted_option;
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
@@ -29,6 +30,11 @@ const LIST_AGAIN: [&str; 3] = [
     "list the services again",
     "if the missing services are gone, confirm with --unknown evacuate",
     "if they have new addresses, use `meta0 replace OLD NEW --no-copy`",
+];
+
+const ADD_TO_LIST: [&str; 2] = [
+    "add these services to the file of --services, or leave out this option",
+    "to empty them, name them with --drain",
 ];
 
 const LIST_HOLDERS: &str =
@@ -126,12 +132,15 @@ impl ConfirmArgs {
     }
 
     /// Like [`Self::warnings`], for a question that can change every base. Fails if the mapping
-    /// contradicts the default number of replicas, since each figure would be wrong.
+    /// contradicts the default replicas or digits, since each figure would be wrong.
     pub(crate) fn inspect(self, setup: &Setup) -> Result<Vec<Note>, Failure> {
         let mut mistakes = setup.mapping.mistakes(&setup.topology, &setup.options);
         mistakes.retain(|mistake| !setup.explains(mistake));
         let warnings = self.warnings(setup, &mistakes);
-        if mistakes.iter().any(|mistake| matches!(mistake, Mistake::OtherReplicas { .. })) {
+        let is_contradiction = |mistake: &Mistake| {
+            matches!(mistake, Mistake::OtherReplicas { .. } | Mistake::StrayPrefixes { .. })
+        };
+        if mistakes.iter().any(is_contradiction) {
             reject(&warnings)?;
         }
         Ok(warnings)
@@ -171,7 +180,9 @@ impl Inspector<'_> {
             warnings.push(warning);
         }
         for mistake in &old_mistakes {
-            if matches!(mistake, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. })
+            let has_strays = !states_digits && matches!(mistake, Mistake::StrayPrefixes { .. });
+            if (has_strays
+                || matches!(mistake, Mistake::UnknownServices { .. } | Mistake::DeadBases { .. }))
                 && let Some(warning) = self.warning(mistake)
             {
                 warnings.push(warning);
@@ -210,6 +221,19 @@ impl Inspector<'_> {
             Mistake::FewerDigits { fits, digits, .. } => mistake_note("digits", mistake)
                 .hint(digits_hint(*fits))
                 .hint(format!("if it is {digits}, confirm with --coarser split")),
+            Mistake::StrayPrefixes { fits, digits, .. } => mistake_note("digits", mistake)
+                .hint(format!("dump the mapping again, and look up {DIGITS}"))
+                .hint(format!(
+                    "if it is {fits}, delete these prefixes from the file, and use --digits {fits}"
+                ))
+                .hint(format!("if it is {digits}, use --digits {digits}")),
+            Mistake::NoSize { services, remedy, .. } => {
+                let option = quoted_option("--weight", &format!("{}=N", services[0]));
+                mistake_note(Concern::NoSize, mistake)
+                    .hint(remedy.as_deref().unwrap_or("write the size of each disk into the list"))
+                    .hint(format!("or give the size as an option: {option}"))
+                    .hint("if the column has no sizes of disks, rename it")
+            }
             Mistake::OtherReplicas { replicas, bases, all, .. } => {
                 let default = Rules::default().replicas();
                 let mut note =
@@ -223,6 +247,9 @@ impl Inspector<'_> {
                 note.hint(format!(
                     "use --replicas {replicas} to keep this, or --replicas {default} to change it"
                 ))
+            }
+            Mistake::UnknownServices { is_one_up: true, .. } => {
+                mistake_note(BreachKind::Unknown, mistake).hints(ADD_TO_LIST)
             }
             Mistake::UnknownServices { .. } => {
                 mistake_note(BreachKind::Unknown, mistake).hints(LIST_AGAIN)

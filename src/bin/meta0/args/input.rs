@@ -66,45 +66,35 @@ impl InputArgs {
         self.mapping.as_ref().ok_or_else(|| missing_input("--mapping", FileKind::MAPPING))
     }
 
-    /// Reads the cluster as it is listed, and the mapping. Service IDs become addresses.
-    pub(crate) fn read_listed(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        let (cluster, mapping) =
-            self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())?;
-        Ok((cluster, self.rules.with_digits(mapping)))
-    }
-
-    /// Reads the cluster with the weights and limits of the rules, and the mapping.
+    /// Reads the cluster as it is listed, and the mapping with the stated digits.
     pub(crate) fn read(&self) -> Result<(Cluster, PrefixMapping), Failure> {
-        let (listed, mapping) = self.read_listed()?;
-        Ok((self.rules.applied_to(listed, Some(&mapping))?, mapping))
+        self.cluster.read_with(&self.rules, self.mapping()?, self.rules.digits())
     }
 
     /// Reads the input of the library.
     pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
-        let (listed, mapping) = self.read_listed()?;
-        self.setup_with(&self.rules, listed, mapping)
-    }
-
-    /// The input of the library for some rules, and their cluster.
-    pub(crate) fn setup_with(
-        &self,
-        rules: &RuleArgs,
-        listed: Cluster,
-        mapping: PrefixMapping,
-    ) -> Result<(Cluster, Setup), Failure> {
-        let cluster = rules.applied_to(listed, Some(&mapping))?;
-        let setup = rules.setup(cluster.topology.clone(), mapping, self.confirm)?;
+        let (mut cluster, mapping) = self.read()?;
+        let setup = self.rules.setup(&mut cluster, mapping, self.confirm)?;
         Ok((cluster, setup))
     }
 
     /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question in the cluster.
     pub(crate) fn setup_for_question(&self) -> Result<(Cluster, Setup), Failure> {
-        let (mut cluster, setup) = self.setup()?;
+        let (cluster, setup) = self.setup()?;
+        Ok((self.for_question(cluster, &setup)?, setup))
+    }
+
+    /// The second half of [`Self::setup_for_question`].
+    pub(crate) fn for_question(
+        &self,
+        mut cluster: Cluster,
+        setup: &Setup,
+    ) -> Result<Cluster, Failure> {
         cluster
             .notes
-            .extend(added_text(&cluster.topology, None).map(|text| Note::fact("added", text)));
-        let warnings = self.warnings(&cluster, &setup)?;
-        Ok((Cluster { warnings, ..cluster }, setup))
+            .extend(added_text(&setup.topology, None).map(|text| Note::fact("added", text)));
+        cluster.warnings = self.warnings(&cluster, setup)?;
+        Ok(cluster)
     }
 
     /// The warnings of a report without notes about the services: those of the cluster and its
@@ -127,13 +117,9 @@ impl InputArgs {
 
     /// Asks the services of a running namespace, and treats those that don't answer as down.
     /// Returns a warning about them.
-    pub(crate) fn add_unreachable(&mut self) -> Result<Option<Note>, Failure> {
-        if !self.rules.live.has_given_services {
-            return Ok(None);
-        }
-        let listed = self.cluster.services()?.read_cluster(self.rules.list_options())?;
-        let note = match self.rules.live.unreachable(&listed.topology) {
-            Ok(down) if down.is_empty() => return Ok(None),
+    pub(crate) fn add_unreachable(&self, setup: &mut Setup) -> Option<Note> {
+        let note = match self.rules.live.unreachable(&setup.topology) {
+            Ok(down) if down.is_empty() => return None,
             Ok(down) => {
                 let subject = agree(
                     down.len(),
@@ -141,14 +127,16 @@ impl InputArgs {
                     "services don't answer, and count",
                 );
                 let note = Note::new("down", format!("{subject} as down: {}", first_names(&down)));
-                self.cluster.what_if.down.extend(down);
+                let services: Vec<_> =
+                    down.iter().filter_map(|name| setup.topology.find(name)).collect();
+                setup.topology = setup.topology.with_down(&services);
                 note
             }
             Err(error) => Note::new("down", "a service that is listed as up may be down")
                 .because(error.to_string())
                 .hint("name the services that you know to be down with --down"),
         };
-        Ok(Some(note.warning()))
+        Some(note.warning())
     }
 
     /// The review of a rebalance, whatever mistakes its input has.
@@ -188,7 +176,7 @@ impl ClusterArgs {
         ("--services", self.list.services.as_ref())
     }
 
-    fn services(&self) -> Result<&Input, Failure> {
+    pub(crate) fn services(&self) -> Result<&Input, Failure> {
         self.list.services.as_ref().ok_or_else(|| missing_input("--services", FileKind::SERVICES))
     }
 
@@ -211,7 +199,8 @@ impl ClusterArgs {
         let cluster = if self.list.services.is_none() && self.has_added() {
             Cluster::without_list()
         } else {
-            self.services()?.read_cluster(rules.list_options())?
+            self.services()?
+                .read_cluster(rules.merged.list_options(), rules.live.states.as_ref())?
         };
         let added = rules.planned(&cluster.topology, &self.what_if.add);
         let added = added.map_err(|error| error.prefixed(PLANNED))?;

@@ -13,7 +13,6 @@ pub(crate) mod no_effect;
 mod output;
 mod rules;
 mod target;
-mod weight;
 
 use std::iter;
 use std::num::NonZeroU32;
@@ -23,7 +22,7 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::parts::{Limit, LoadLevel};
+use meta0::parts::{Limit, LoadLevel, Size};
 use meta0::parts::{LocationError, RulesError};
 use meta0::{Base, Digits, Level, Rules};
 
@@ -36,7 +35,6 @@ pub(crate) use self::rules::{
     RuleArgs, RulesSource, default_rules_file, longer_name_note, removed_note,
 };
 pub(crate) use self::target::TargetArgs;
-pub(crate) use self::weight::{Weight, weight};
 use crate::failure::{Failure, RejectedName};
 use crate::input::Input;
 
@@ -166,6 +164,17 @@ pub(crate) fn max_load(text: &str) -> Result<(String, NonZeroU32), &'static str>
     match whole(number) {
         Ok(max_load) if !name.is_empty() => Ok((name.to_owned(), max_load)),
         _ => Err("expected a number of bases above 0, like 5000 for all services or host1=3000"),
+    }
+}
+
+/// Parses `SERVICE=N`. The weight has no maximum here, since it can be in the unit of the list.
+pub(crate) fn weight(text: &str) -> Result<(String, Size), &'static str> {
+    let (name, size) = text.rsplit_once('=').unwrap_or_default();
+    match size.trim().parse() {
+        Ok(size) if !name.trim().is_empty() => Ok((name.trim().to_owned(), size)),
+        _ => Err(
+            "expected a service or location and its weight above 0, like 10.0.0.1:6001=2 or host1=3.64",
+        ),
     }
 }
 

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::iter;
 
+use itertools::Itertools;
+use meta0::files::Setup;
 use meta0::parts::ServiceIndex;
-use meta0::{Level, Location, Service, Topology};
+use meta0::{Level, Location, RebalanceError, Service, Topology};
 
 /// The service with this address or ID.
 pub(crate) fn find_service<'a>(cluster: &'a Topology, name: &str) -> Option<&'a Service> {
@@ -60,6 +62,24 @@ pub(crate) fn with_changed(
     // The caps of named domains are no part of the services, so they are copied separately.
     let changed = Topology::new(list).and_then(|changed| changed.with_at_most(cluster.at_most()));
     changed.expect("the names are those of a valid topology")
+}
+
+/// The services that some exact names stand for.
+pub(crate) fn selected(cluster: &Topology, names: &[String]) -> Vec<ServiceIndex> {
+    names.iter().flat_map(|name| cluster.select(name)).sorted().collect()
+}
+
+/// The cluster in which drained services are unavailable and held ones put-locked, for operations that
+/// have no options for them.
+pub(crate) fn restricted(setup: &Setup) -> Result<Topology, RebalanceError> {
+    let cluster = &setup.topology;
+    let drained = selected(cluster, setup.options.get_drain());
+    let held = selected(cluster, setup.options.get_hold());
+    if let Some(index) = drained.iter().find(|index| held.binary_search(index).is_ok()) {
+        let service = cluster.services()[index.index()].address().to_owned();
+        return Err(RebalanceError::HeldAndDrained { service });
+    }
+    Ok(with_changed(cluster, &held, |service| service.with_put_locked(true)).drained(&drained))
 }
 
 /// A service at another location, without its slots.

@@ -91,13 +91,17 @@ impl DiffArgs {
 
     fn read(&self) -> Result<Content, Failure> {
         reject_shared_stdin(&self.inputs())?;
-        let list = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let list = self.services.as_ref().map(|list| list.read_topology(None)).transpose()?;
         let (cluster, list_notes) = list.unzip();
-        let old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
-        let new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
-        // Two mappings that show different digits contradict each other, which a warning says.
-        let fewest = [&old, &new].map(|mapping| self.rules.with_digits(mapping.clone()));
-        let [old, new] = if fewest[0].digits() == fewest[1].digits() { fewest } else { [old, new] };
+        let mut old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
+        let mut new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
+        if self.rules.merged.digits.is_none() {
+            // Two mappings that show different digits contradict each other, which a warning says.
+            let fewest = [&old, &new].map(|mapping| mapping.clone().with_fewest_digits());
+            if fewest[0].digits() == fewest[1].digits() {
+                [old, new] = fewest;
+            }
+        }
         Ok(Content { old, new, cluster, list_notes: list_notes.unwrap_or_default() })
     }
 }

@@ -42,7 +42,7 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     args.rules.read_file()?;
     args.rules.live.require("dump")?;
     // Invalid rules fail here, before any request.
-    args.rules.to_rules()?;
+    args.rules.validate()?;
 
     let mut services = None;
     let mut mapping = None;

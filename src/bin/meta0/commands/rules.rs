@@ -4,24 +4,29 @@ use std::collections::HashSet;
 
 use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
+use meta0::parts::ListOptions;
 use serde_json::{Value, json};
 
-use crate::args::{Hidden, RuleArgs, ServicesArgs, longer_name_note, name, order, removed_note};
+use crate::args::{RuleArgs, longer_name_note, name, order, removed_note};
 use crate::failure::Failure;
-use crate::input::Input;
+use crate::input::{ANY_LOCATIONS, Input};
 use crate::live::Proxy;
-use crate::output::{Output, Staged, is_quiet, print_text};
+use crate::output::{Output, Staged, is_quiet, print_text, reject_overwrites};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
-use crate::text::note::{Note, to_text};
+use crate::text::note::{Note, Role, to_text};
+use crate::text::words::quoted_option;
 
-const EVERYDAY: &str = "rules namespace proxy digits replicas min-dist level degradation at-most \
+const EVERYDAY: &str = "rules namespace proxy services digits replicas min-dist level degradation at-most \
                         weight weight-from max-load spread tolerance drain hold hold-base remove output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:
   meta0 rules --drain par1.r01 -o rules.json
   meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
+
+Example: store the sizes of the disks, which the namespace's own list lacks:
+  meta0 rules --services services.csv -o sizes.json
 
 Example: add a drained host to that file:
   meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json
@@ -40,8 +45,9 @@ pub(crate) struct RulesArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    #[command(flatten)]
-    services: Hidden<ServicesArgs>,
+    /// List of services with sizes, which replace the stored ones; - is standard input
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    services: Option<Input>,
 
     /// Take a service, location or base out of the file of --rules, with its drain, hold, weight
     /// and limits. Can be repeated
@@ -55,18 +61,22 @@ pub(crate) struct RulesArgs {
 }
 
 pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
+    reject_overwrites(
+        &[("--services", args.services.as_ref())],
+        &[("--output", Some(&args.output))],
+    )?;
     args.rules.read_file_without(&args.remove)?;
     if !args.remove.is_empty() && args.rules.file.is_none() {
         return Err(Failure::new("--remove needs a rules file").hint("add --rules FILE"));
     }
     // Reports invalid rules and bases now, not when the file is used.
-    args.rules.to_rules()?;
-    args.rules.held_bases(args.rules.digits())?;
-    let mut notes = Vec::new();
-    for (name, weight) in &args.rules.sizes {
-        notes.extend(weight.stored_note(name, args.rules.merged.weight_from.as_deref())?);
+    args.rules.validate()?;
+    args.rules.merged.bases(args.rules.digits()).map_err(|error| args.rules.traced(error))?;
+    let mut notes = args.store_sizes()?;
+    if args.rules.live.timeout.is_some() {
+        let text = "a rules file can't store --timeout";
+        notes.push(Note::with_hint("no_effect", text, "give --timeout to each command"));
     }
-    notes.extend(args.unstored_note());
     if let Some(loaded) = &args.rules.loaded {
         notes.extend(removed_note(&loaded.removed, &args.remove));
         notes.extend(longer_name_note(&loaded.stored, &args.remove));
@@ -84,17 +94,33 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
 }
 
 impl RulesArgs {
-    /// A note about the given options that have no key in a rules file.
-    fn unstored_note(&self) -> Option<Note> {
-        let has_services = self.services.0.as_ref().is_some_and(|list| list.services.is_some());
-        let options = match (has_services, self.rules.live.timeout.is_some()) {
-            (true, true) => "--services and --timeout",
-            (true, false) => "--services",
-            (false, true) => "--timeout",
-            (false, false) => return None,
-        };
-        let text = format!("a rules file can't store {options}");
-        Some(Note::with_hint("no_effect", text, format!("give {options} to each command")))
+    /// Takes the sizes of --services, and returns the notes about this list.
+    fn store_sizes(&mut self) -> Result<Vec<Note>, Failure> {
+        let Some(list) = &self.services else { return Ok(Vec::new()) };
+        let weight_from = self.rules.merged.weight_from.as_deref();
+        let cluster = list.read_cluster(ListOptions { weight_from, ..ANY_LOCATIONS }, None)?;
+        let stored = self.rules.merged.store_sizes(&cluster.topology);
+        stored
+            .map_err(|error| Failure::from(self.rules.traced(error)).prefixed(&list.to_string()))?;
+
+        // The locations don't matter here, but a skipped line or an ignored column may.
+        let mut notes = cluster.notes;
+        notes.retain(|note| note.role == Role::Finding);
+        if cluster.topology.sizes().is_empty() {
+            let hints = cluster.size_columns.iter().map(|column| {
+                format!(
+                    "{} takes the sizes from this column",
+                    quoted_option("--weight-from", column)
+                )
+            });
+            let note = Note::new("no_effect", format!("{list} has no sizes to store")).hints(hints);
+            notes.push(note.hint("name the column with the sizes of the disks size").warning());
+        }
+        if cluster.topology.services().iter().any(|service| service.max_load().is_some()) {
+            let text = format!("the maximum loads of {list} are not stored");
+            notes.push(Note::with_hint("no_effect", text, "store them with --max-load").warning());
+        }
+        Ok(notes)
     }
 
     /// A note about the values that the new file lacks, although --remove doesn't name them.
@@ -102,8 +128,9 @@ impl RulesArgs {
         if let Some(loaded) = &self.rules.loaded {
             let mut old = RulesFile::default();
             old.proxies.clone_from(&loaded.stored.proxies);
-            let hint = "an option replaces the whole list. To keep these values, name them too, \
-                        as in A,B";
+            old.size.clone_from(&loaded.stored.size);
+            let hint = "an option replaces the whole list. To keep these values, name them too: \
+                        proxies as in A,B, and sizes in the file of --services";
             return self.dropped_from(old, hint);
         }
 

@@ -10,7 +10,8 @@ use std::iter;
 use std::process::ExitCode;
 
 use itertools::Itertools;
-use meta0::parts::InputError;
+use meta0::RebalanceError;
+use meta0::parts::{InputError, RuleKey};
 use meta0::plans::ApplyError;
 use serde::Serialize;
 
@@ -220,6 +221,12 @@ impl From<ApplyError> for Failure {
     }
 }
 
+impl From<RebalanceError> for Failure {
+    fn from(error: RebalanceError) -> Self {
+        Self::new(error.to_string())
+    }
+}
+
 impl From<InputError> for Failure {
     fn from(error: InputError) -> Self {
         let mut failure = Self::new(error.reason).prefixed(&error.key);
@@ -232,6 +239,10 @@ impl From<InputError> for Failure {
         }
         match error.unknown {
             Some(name) => {
+                if error.rule == Some(RuleKey::HeldBases) {
+                    return failure
+                        .caused_by(RejectedName::Base { option: error.key, name: name.into() });
+                }
                 let option = (!error.key.is_empty()).then_some(error.key);
                 failure.caused_by(RejectedName::Service { option, name: name.into() })
             }

@@ -20,8 +20,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
 pub(crate) use self::kind::FileKind;
-pub(crate) use self::rows::{ListOptions, Unit};
-pub(crate) use self::services::{ANY_LOCATIONS, List, Listed};
+pub(crate) use self::services::ANY_LOCATIONS;
 use crate::failure::{Failure, Kind};
 use crate::text::words::{escaped, grouped};
 
@@ -118,6 +117,11 @@ impl Input {
         }
         result.map_err(unreadable)?;
         Ok(text)
+    }
+
+    /// The same input, which can be read several times.
+    pub(crate) fn buffered(&self, kind: FileKind) -> Result<Self, Failure> {
+        Ok(Self::Text { name: self.to_string(), text: self.read(kind)? })
     }
 
     /// Reads a file in which each value is used.

@@ -1,77 +1,33 @@
 //! Reads a list of services, as JSON or as [`rows`].
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::mem;
-
-use meta0::files::Sizes;
-use meta0::parts::{Limit, ServiceList, ServiceListError};
+use meta0::parts::{Limit, ListOptions, ServiceList, ServiceListError};
 use meta0::{MissingLocation, Service};
 
-use super::rows::{self, Facts, ListOptions, RowsError};
-use super::{DAMAGED, FileKind, Input, SAVE_AS_UTF8, first_line_remark};
+use super::rows::{self, Facts, RowsError};
+use super::{DAMAGED, FileKind, Input, SAVE_AS_UTF8, first_line_remark, shortened};
 use crate::failure::{Failure, Kind};
 use crate::text::note::Note;
 use crate::text::words::{first_names, grouped, plural};
 
-/// The services of a list, and further facts about it.
-pub(crate) struct Listed {
-    pub(crate) services: ServiceList,
-    pub(crate) list: List,
-    /// The key or column with the sizes, if they are the weights by default.
-    pub(crate) size_key: Option<String>,
-    pub(crate) facts: Facts,
-}
-
-/// The source of the numbers for --weight-from.
-#[derive(Debug, Clone)]
-pub(crate) enum List {
-    Json(String),
-    /// `numbers` are those of the column `key`, by address. The text has the other columns.
-    Rows {
-        name: String,
-        text: String,
-        key: Option<String>,
-        numbers: BTreeMap<String, String>,
-    },
-}
-
-impl List {
-    pub(crate) fn sizes(&self) -> Sizes<'_> {
-        match self {
-            Self::Json(text) => Sizes::Json(text),
-            Self::Rows { numbers, .. } => Sizes::Column(numbers),
-        }
-    }
-
-    /// The list with the numbers of a column. Only a second set of rules can name another column than
-    /// the one that was read.
-    pub(crate) fn with_column(&self, wanted: Option<&str>) -> Result<Cow<'_, Self>, Failure> {
-        match self {
-            Self::Rows { name, text, key, .. } if wanted.is_some() && wanted != key.as_deref() => {
-                let input = Input::Text { name: name.clone(), text: text.clone() };
-                let options = ListOptions { weight_from: wanted, ..ANY_LOCATIONS };
-                Ok(Cow::Owned(input.read_list(options)?.list))
-            }
-            _ => Ok(Cow::Borrowed(self)),
-        }
-    }
-}
-
-/// The options of a command that needs neither locations nor weights.
+/// The options of a command that needs neither locations nor sizes.
 pub(crate) const ANY_LOCATIONS: ListOptions<'_> = ListOptions {
     without_location: MissingLocation::UseHost,
     weight_from: None,
-    uses_sizes: false,
+    awaits_rules: true,
 };
 
 impl Input {
-    pub(crate) fn read_list(&self, options: ListOptions<'_>) -> Result<Listed, Failure> {
+    /// The services of a list, and further facts about it.
+    pub(crate) fn read_list(
+        &self,
+        options: ListOptions<'_>,
+    ) -> Result<(ServiceList, Facts), Failure> {
         let text = self.read(FileKind::SERVICES)?;
-        let json = meta0::read_services(&text, options.without_location);
-        let is_json = json.is_ok();
-        let (services, mut facts) = match json {
-            Ok(services) => (services, Facts::default()),
+        let (services, mut facts) = match meta0::read_services(&text, options) {
+            Ok(services) => {
+                let notes = Vec::from_iter(ignored_keys_note(&services));
+                (services, Facts { notes, ..Facts::default() })
+            }
             Err(error @ ServiceListError::Syntax { .. }) => {
                 self.read_rows(&text, &error, options)?
             }
@@ -93,16 +49,7 @@ impl Input {
             return Err(self.without_services(&services, &facts.notes));
         }
         facts.notes.extend(list_notes(&services));
-
-        let size_key = options.size_key(&services).map(str::to_owned);
-        let key = options.weight_from.map(str::to_owned).or(size_key.clone());
-        let numbers = mem::take(&mut facts.numbers);
-        let list = if is_json {
-            List::Json(text)
-        } else {
-            List::Rows { name: self.to_string(), text, key, numbers }
-        };
-        Ok(Listed { services, list, size_key, facts })
+        Ok((services, facts))
     }
 
     /// Reads a text that is not JSON.
@@ -120,6 +67,9 @@ impl Input {
             }
             Err(RowsError::Service(number, error)) => {
                 Failure::because(place(number), &error).hints(hint_for(&error).lines())
+            }
+            Err(RowsError::Number(error)) => {
+                Failure::new(format!("{self}, {}", error.reason)).hints(error.hint)
             }
             Ok(None) if text.trim().is_empty() || text.trim_start().starts_with(['[', '{']) => {
                 self.invalid(FileKind::SERVICES, text, not_json)
@@ -175,6 +125,13 @@ fn hint_for(error: &ServiceListError) -> &'static str {
 fn has_damaged_name(service: &Service) -> bool {
     let mut names = service.location().tokens().chain([service.address()]).chain(service.id());
     names.any(|name| name.contains(DAMAGED))
+}
+
+/// Names the keys of JSON that look like sizes, and give no weights.
+fn ignored_keys_note(list: &ServiceList) -> Option<Note> {
+    let keys = list.ignored_size_keys();
+    let names = first_names(keys.iter().map(|key| format!("{:?}", shortened(key))));
+    (!keys.is_empty()).then(|| Note::fact("columns", format!("ignored: {names}")))
 }
 
 /// The notes about the services of a list that get no replicas because of what it says or lacks.

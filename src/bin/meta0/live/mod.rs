@@ -34,6 +34,7 @@ pub(crate) use self::stuck::{
 };
 pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;
+use crate::input::Input;
 use crate::system::terminal;
 use crate::text::note::Note;
 use crate::text::words::escaped;
@@ -51,8 +52,8 @@ const MAX_DURATION: Duration = Duration::from_hours(672);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
-    /// Namespace from which to read the inputs that no file gives, and the digits. Plan files
-    /// record it
+    /// Namespace from which to read the inputs that no file gives, and the digits. With its
+    /// mapping, it also says which services of --services are down or locked. Plan files record it
     #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
     #[arg(help_heading = "Input")]
     pub(crate) namespace: Option<String>,
@@ -76,6 +77,10 @@ pub(crate) struct NamespaceArgs {
     /// Whether the services were read from the namespace.
     #[arg(skip)]
     pub(crate) has_given_services: bool,
+
+    /// The list of the namespace, if it says which services of a file are down or locked.
+    #[arg(skip)]
+    pub(crate) states: Option<Input>,
 }
 
 /// Parses a time with units, or a number of seconds.
@@ -149,12 +154,13 @@ impl NamespaceArgs {
 
     /// The services that the namespace lists as up, although they don't answer.
     pub(crate) fn unreachable(&self, cluster: &Topology) -> Result<Vec<String>, RunError> {
-        if !self.has_given_services {
+        if !self.has_given_services && self.states.is_none() {
             return Ok(Vec::new());
         }
         let Some(namespace) = self.contacted() else { return Ok(Vec::new()) };
 
-        let up = cluster.services().iter().filter(|service| service.is_up());
+        let up =
+            cluster.services().iter().filter(|service| service.is_up() && !service.is_imagined());
         namespace.find_down(up.map(Service::address))
     }
 

@@ -13,7 +13,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::proxies::RawAnswer;
 use super::{Namespace, Proxy};
 use crate::failure::{Failure, Kind};
-use crate::input::{ANY_LOCATIONS, Input};
+use crate::input::Input;
 use crate::text::words::escaped;
 
 /// The time for which a proxy is awaited if another can take its place.
@@ -174,9 +174,8 @@ impl Namespace {
     /// The services that the conscience lists, if it answers. No proxy is set aside, since a run
     /// has to flush all of them.
     pub(crate) fn topology(&self) -> Option<Topology> {
-        let list = self.clone().services(false).ok()?.read_list(ANY_LOCATIONS).ok()?;
-        let topology = Topology::new(list.services).ok()?;
-        Some(topology.with_host_locations().unwrap_or(topology))
+        let (topology, _) = self.clone().services(false).ok()?.read_topology(None).ok()?;
+        Some(topology)
     }
 
     /// The mapping. `None` if meta0 lists no base.

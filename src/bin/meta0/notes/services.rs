@@ -22,7 +22,7 @@ pub(crate) const SINGLE_DOMAIN: &str = "single_domain";
 /// The notes about the list of services of a review.
 pub(crate) fn service_notes(cluster: &Cluster, review: &Review) -> Vec<Note> {
     let rules = review.rules().to_rules();
-    let topology = &cluster.topology;
+    let topology = &review.topology;
     let mut notes = state_notes(topology);
     if let Some(note) = &cluster.obsolete {
         notes.push(note.clone());
@@ -44,7 +44,7 @@ pub(crate) fn service_notes(cluster: &Cluster, review: &Review) -> Vec<Note> {
     if let Some(note) = host_option_note(cluster) {
         notes.push(note);
     }
-    notes.extend(loose_rule_notes(rules, &cluster.topology));
+    notes.extend(loose_rule_notes(rules, topology));
     notes
 }
 

@@ -1,25 +1,22 @@
-//! The note about sizes in a list that are not its weights.
+//! The notes about sizes in a list that are not its weights, or that the rules lack.
 
 use std::num::NonZeroU64;
 
-use meta0::Service;
 use meta0::review::Concern;
+use meta0::{Service, Topology};
 
-use crate::args::Cluster;
+use crate::args::{Cluster, RuleArgs, RulesSource};
+use crate::input::Input;
 use crate::text::note::Note;
-use crate::text::words::quoted_option;
+use crate::text::words::{quoted_option, quoted_path};
 
-/// A column with different sizes, unless the rules give all services weights in its place.
-pub(crate) fn size_column_note(cluster: &Cluster) -> Option<Note> {
-    let has_weights = cluster.topology.has_weights();
+/// A column with different sizes, unless all services have weights in its place. `weighed` has these.
+pub(crate) fn size_column_note(cluster: &Cluster, weighed: &Topology) -> Option<Note> {
+    let has_weights = weighed.has_weights();
     let has_default =
         |service: &Service| service.unscaled_weight().whole() == Some(NonZeroU64::MIN);
-    let is_weighed = has_weights && !cluster.topology.services().iter().any(has_default);
-    if is_weighed
-        || cluster.size_key.is_some()
-        || cluster.unit.is_some()
-        || cluster.size_columns.is_empty()
-    {
+    let is_weighed = has_weights && !weighed.services().iter().any(has_default);
+    if is_weighed || cluster.weight_source.is_some() || cluster.size_columns.is_empty() {
         return None;
     }
     // A weight that stays would be read in the unit of the column.
@@ -32,4 +29,46 @@ pub(crate) fn size_column_note(cluster: &Cluster) -> Option<Note> {
     let note = Note::new("sizes", text).hints(cluster.size_columns.iter().map(hint));
     // Which service is the fullest depends on these sizes.
     Some(Note { implies: Some(Concern::Load.name()), ..note })
+}
+
+/// For a command that writes a plan or a mapping: a note if its sizes are only in the file `list`.
+pub(crate) fn unstored_sizes_note(
+    cluster: &Cluster,
+    list: &Input,
+    rules: &RuleArgs,
+) -> Option<Note> {
+    let weight_from = rules.merged.weight_from.as_deref();
+    // The namespace lists tags and statistics itself.
+    let is_tag = weight_from.is_some_and(|key| key.starts_with("tag.") || key.starts_with("stat."));
+    let are_stored = || {
+        cluster
+            .topology
+            .sizes()
+            .iter()
+            .all(|(name, size)| rules.merged.size.get(name) == Some(size))
+    };
+    if rules.live.has_given_services || is_tag || are_stored() {
+        return None;
+    }
+
+    let file = if let Input::File(path) = list { quoted_path(path) } else { "FILE".to_owned() };
+    let column = rules.typed.weight_from.iter().map(|key| quoted_option("--weight-from", key));
+    let options = column.fold(file, |options, column| format!("{options} {column}"));
+    let text = format!("the rules lack the sizes of {list}");
+    let note =
+        Note::new("sizes", text).because("a plan from the namespace's own list would undo them");
+    Some(note.hint(store_sizes_hint(&options, rules)))
+}
+
+/// The command that stores the sizes of a list. `list` is its name, with any further options.
+pub(crate) fn store_sizes_hint(list: &str, rules: &RuleArgs) -> String {
+    match rules.loaded.as_ref().and_then(RulesSource::path).map(quoted_path) {
+        Some(file) => {
+            format!("`meta0 rules --rules {file} --services {list} -o {file}` stores the sizes")
+        }
+        // A file with a usual name, such as rules.json, may exist, and -o would replace it.
+        None => format!(
+            "`meta0 rules --services {list} -o sizes.json` stores them for --rules sizes.json"
+        ),
+    }
 }

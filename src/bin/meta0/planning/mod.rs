@@ -23,6 +23,7 @@ use crate::failure::advice::SAME_INPUT;
 use crate::live::running::run_note;
 use crate::live::unix_time;
 use crate::notes::services::{service_notes, unknown_services_note};
+use crate::notes::sizes::unstored_sizes_note;
 use crate::output::{Output, Staged};
 use crate::report::{Assessment, Report, Verdict};
 use crate::system::parallel::both;
@@ -65,13 +66,17 @@ impl<'a> PlanContext<'a> {
         })
     }
 
+    const fn writes_file(&self) -> bool {
+        self.args.output.is_some() || self.args.waves.plan.is_some()
+    }
+
     /// Reviews a wish that empties `leavers`. Fails if the input looks like a mistake.
     pub(crate) fn review(&mut self, wish: &Wish, leavers: &[String]) -> Result<Review, Failure> {
-        let Self { input, args, setup, .. } = self;
+        let writes_file = self.writes_file();
+        let Self { input, setup, .. } = self;
         let result = setup.review(wish);
 
         // Digits that can't be checked are only a guess. It matters if a file gets these digits.
-        let writes_file = args.output.is_some() || args.waves.plan.is_some();
         let is_harmless = |mistake: &Mistake| {
             !writes_file && matches!(mistake, Mistake::FewerDigits { fits, .. } if fits.get() == 0)
         };
@@ -189,14 +194,18 @@ impl<'a> PlanContext<'a> {
             notes.push(note);
         }
         notes.extend_from_slice(&self.notes);
-        let weight_source = rule_args.weight_source(&self.cluster);
+        if self.writes_file() {
+            let list = self.input.cluster.services().ok();
+            notes.extend(list.and_then(|list| unstored_sizes_note(&self.cluster, list, rule_args)));
+        }
+        let weight_source = self.cluster.weight_source.as_deref();
         let is_strict = self.args.strict && !review.is_repair();
         Assessment { notes, weight_source, warnings: &self.warnings, is_strict, ..assessment }
     }
 }
 
 /// The mistakes in the input of a review, whether it has a plan or not.
-fn mistakes_of(result: &Result<Review, Box<Refusal>>) -> &[Mistake] {
+pub(crate) fn mistakes_of(result: &Result<Review, Box<Refusal>>) -> &[Mistake] {
     match result {
         Ok(review) => &review.mistakes,
         Err(refusal) => match &refusal.error {

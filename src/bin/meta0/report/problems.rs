@@ -19,7 +19,8 @@ pub(crate) struct Problems {
     /// Other invalid bases.
     invalid: Vec<Note>,
     loads: Vec<Note>,
-    proxies: Vec<Note>,
+    /// Proxies that fail, and stray prefixes.
+    input: Vec<Note>,
     meta0: Vec<Note>,
     /// Whether every base has a quorum.
     has_quorum: bool,
@@ -53,22 +54,22 @@ impl Problems {
             running,
             invalid,
             loads: loads_note(state, plan).into_iter().collect(),
-            proxies: Vec::new(),
+            input: Vec::new(),
             meta0: Vec::new(),
             has_quorum,
             is_valid: state.is_valid(),
         }
     }
 
-    /// Adds the proxies that fail, and the meta0 services that are out of date or down.
-    pub(super) fn with_namespace(self, proxies: Vec<Note>, meta0: Vec<Note>) -> Self {
-        Self { proxies, meta0, ..self }
+    /// Adds the problems of the input, and the meta0 services that are out of date or down.
+    pub(super) fn with_namespace(self, input: Vec<Note>, meta0: Vec<Note>) -> Self {
+        Self { input, meta0, ..self }
     }
 
     /// The groups that have a problem, the worst first.
     fn groups(&self) -> Vec<&[Note]> {
-        // Each note about a proxy or about meta0 services is a group of its own.
-        let mut groups: Vec<_> = self.proxies.chunks(1).collect();
+        // Each note about the input or about meta0 services is a group of its own.
+        let mut groups: Vec<_> = self.input.chunks(1).collect();
 
         // Replicas that are down are more urgent than a meta0 service that is down, which can be
         // gone for long. But if a meta0 service is out of date, the mapping itself may be wrong.

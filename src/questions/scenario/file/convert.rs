@@ -8,91 +8,96 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::concat;
 
 use super::round::RoundFile;
-use crate::cluster::{InputError, Location, RuleKey, Service, Topology};
-use crate::files::{RulesFile, Sizes};
+use crate::cluster::{InputError, Location, Service, Topology};
+use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::bootstrap::BootstrapOptions;
 use crate::questions::scenario::{Round, Scenario};
 use crate::util::Limit;
 
+/// A scenario before its first round.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct PreparedScenario {
+    /// The scenario.
+    pub scenario: Scenario,
+    /// Its rounds, with exact names.
+    pub rounds: Vec<Round>,
+    /// The given mapping, and the cluster with all services that join.
+    pub setup: Setup,
+}
+
 impl Scenario {
-    /// The scenario and the rounds that [`ScenarioFile::play`](super::ScenarioFile::play) plays,
-    /// from inputs that are read already. `list` is the JSON of the cluster. Without a mapping, a
-    /// bootstrap makes one.
+    /// The scenario and the rounds that [`ScenarioFile::play`](super::ScenarioFile::play) plays, from
+    /// inputs as [`RulesFile::setup`] takes them. Without a mapping, a bootstrap makes one.
     ///
     /// The rules also apply to the services that join. If the cluster has a planned service at a
-    /// location that a round adds, this service joins in that round. Names in the rules that are
-    /// [gone](RulesFile::gone) have no effect.
+    /// location that a round adds, this service joins in that round.
     ///
     /// # Errors
     ///
-    /// [`InputError`] if the rules or a round are invalid, or don't fit the cluster.
+    /// [`InputError`] if the rules or a round are invalid, or don't fit the cluster, or if a service
+    /// lacks its size.
     pub fn of_files(
         rules: &RulesFile,
         rounds: &[RoundFile],
         cluster: &Topology,
-        sizes: Sizes<'_>,
         mapping: Option<PrefixMapping>,
-    ) -> Result<(Self, Vec<Round>), InputError> {
+    ) -> Result<PreparedScenario, InputError> {
         Limit::Rounds.check(rounds.len())?;
-        rules.check_limits().map_err(|error| error.under("rules"))?;
+        let cluster = &rules.located(cluster);
         let mut joins = joining_locations(rounds)?;
         if rules.location_from_address == Some(true) {
             place_on_hosts(cluster, &mut joins);
         }
         let whole_cluster = with_joining_services(cluster, &joins)?;
 
-        let naming = Naming { cluster: &whole_cluster, mapping: mapping.as_ref() };
-        let gone = rules.gone(naming);
-        let states_replicas = rules.replicas.is_some();
-        let mut rules =
-            mapping.as_ref().map_or_else(|| rules.clone(), |given| rules.completed_by(given));
-        rules.remove_names(&gone);
-
         let in_rules = |error: InputError| error.under("rules");
-        let weighted = naming.weigh(&rules, sizes).map_err(in_rules)?;
-        let drained = addresses(naming, RuleKey::Drained, &rules.drained).map_err(in_rules)?;
-        let held = addresses(naming, RuleKey::Held, &rules.held).map_err(in_rules)?;
+        let has_mapping = mapping.is_some();
+        let mapping = mapping.unwrap_or_else(|| PrefixMapping::new(rules.digits()));
+        let setup = rules.setup(&whole_cluster, mapping).map_err(in_rules)?;
+        setup.require_sizes()?;
 
-        let Split { existing, joining } = Split::new(&weighted, &joins);
-        let mut scenario =
-            Self::initial(&rules, existing, mapping, &drained, held).map_err(in_rules)?;
-        scenario.states_replicas = states_replicas;
+        let Split { existing, joining } = Split::new(&setup.topology, &joins);
+        let drained = addresses(&setup.topology, setup.options.get_drain());
+        let scenario = Self::initial(&setup, existing, has_mapping, &drained).map_err(in_rules)?;
+        let mut rules = rules.clone();
+        rules.replicas = Some(scenario.rules.replicas());
         let rounds = scenario.resolve_rounds(rounds, joining, rules, &drained)?;
-        Ok((scenario, rounds))
+        Ok(PreparedScenario { scenario, rounds, setup })
     }
 
-    /// The scenario before the first round. `drained` and `held` are the addresses of the services
-    /// that the rules file names.
+    /// The scenario before the first round, with the services that exist then. `drained` are the
+    /// addresses that the setup drains.
     fn initial(
-        file: &RulesFile,
+        setup: &Setup,
         topology: Topology,
-        mapping: Option<PrefixMapping>,
+        has_mapping: bool,
         drained: &BTreeSet<String>,
-        held: BTreeSet<String>,
     ) -> Result<Self, InputError> {
+        let options = &setup.options;
+        let held = addresses(&setup.topology, options.get_hold());
         if let Some(address) = drained.intersection(&held).next() {
             let text = format!("service {address} can't be both held and drained: choose one");
             return Err(InputError::new(text));
         }
-        let rules = file.rules().map_err(|error| InputError::of(&error).under(error.key()))?;
 
-        let mapping = if let Some(mapping) = mapping {
-            mapping
+        let mapping = if has_mapping {
+            setup.mapping.clone()
         } else {
             // Drained and held services get no new replicas, so a new mapping avoids them.
             let closed: Vec<_> =
                 drained.iter().chain(&held).filter_map(|address| topology.find(address)).collect();
             let open = topology.drained(&closed);
-            PrefixMapping::bootstrap(&open, file.digits(), &BootstrapOptions::new(rules))
+            let options = BootstrapOptions::new(options.rules);
+            PrefixMapping::bootstrap(&open, setup.mapping.digits(), &options)
                 .map_err(|error| InputError::of(&error))?
         };
-        let held_bases = file.bases(mapping.digits())?;
-
-        Ok(Self::new(topology, mapping, rules)
-            .tolerance(file.tolerance.unwrap_or_default())
+        let scenario = Self::new(topology, mapping, options.rules)
+            .tolerance(options.tolerance)
             .hold(held)
-            .hold_bases(held_bases))
+            .hold_bases(options.asked_holds());
+        Ok(Self { states_replicas: setup.states_replicas, ..scenario })
     }
 
     /// Converts the rounds that follow this initial scenario. Each round resolves its names among
@@ -132,14 +137,10 @@ impl Scenario {
     }
 }
 
-/// The addresses of the services that the names under a key stand for.
-fn addresses(
-    naming: Naming<'_>,
-    key: RuleKey,
-    names: &[String],
-) -> Result<BTreeSet<String>, InputError> {
-    let services = naming.services(names).map_err(|error| error.about(key))?.into_iter();
-    Ok(services.map(|service| naming.cluster.at(service).address().to_owned()).collect())
+/// The addresses of the listed services that some exact names stand for.
+fn addresses(cluster: &Topology, names: &[String]) -> BTreeSet<String> {
+    let services = names.iter().flat_map(|name| cluster.select(name));
+    services.map(|service| cluster.at(service).address().to_owned()).collect()
 }
 
 /// The locations of the services that join in each round.

@@ -5,6 +5,7 @@ mod convert;
 mod expected;
 mod round;
 
+pub use convert::PreparedScenario;
 pub use expected::{ExpectedNumber, ExpectedOutcome};
 pub use round::{RoundFile, RoundRebalance};
 
@@ -18,7 +19,7 @@ use serde_json::value::RawValue;
 use self::round::read_rounds;
 use super::{Outcome, Scenario};
 use crate::cluster::InputError;
-use crate::files::{RulesFile, Sizes};
+use crate::files::{RulesFile, read_dump};
 
 /// Some editors begin a file with this character, which is not JSON.
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
@@ -96,18 +97,17 @@ impl ScenarioFile {
         &self,
         mut read: impl FnMut(&str) -> io::Result<String>,
     ) -> Result<Vec<Outcome>, InputError> {
-        let mut rules = match &self.rules {
+        let rules = match &self.rules {
             Some(part) => parse_rules(&part.text(&mut read)?)?,
             None => RulesFile::default(),
         };
-        let list = self.services.text(&mut read)?;
-        let cluster = rules.read_cluster(&list)?;
+        let cluster = rules.read_cluster(&self.services.text(&mut read)?)?;
         let mapping = match &self.mapping {
-            Some(part) => Some(rules.read_mapping(&part.text(&mut read)?, &cluster)?),
+            Some(part) => Some(read_dump(&part.text(&mut read)?)?),
             None => None,
         };
-        let (mut scenario, rounds) =
-            Scenario::of_files(&rules, &self.rounds, &cluster, Sizes::Json(&list), mapping)?;
+        let PreparedScenario { mut scenario, rounds, .. } =
+            Scenario::of_files(&rules, &self.rounds, &cluster, mapping)?;
 
         let mut outcomes = Vec::new();
         for (place, round) in rounds.iter().enumerate() {

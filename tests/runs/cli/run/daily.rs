@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::{env, fs};
 
-use meta0::PrefixMapping;
+use meta0::{MissingLocation, PrefixMapping, read_services};
 
 use super::{LINK_TIME, Lab};
 use crate::cli::confirmed;
@@ -44,6 +44,17 @@ impl Lab {
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     }
 
+    /// Writes the first services as CSV. Every other disk is twice as large.
+    fn write_spreadsheet(&self, count: usize) {
+        let list = self.send("GET", "conscience/list?type=meta1", "");
+        let list = read_services(list, MissingLocation::Refuse).unwrap();
+        let mut rows = vec!["address,location,size_tb".to_owned()];
+        for (service, size) in list.services().iter().zip([4, 8].iter().cycle()).take(count) {
+            rows.push(format!("{},{},{size}", service.address(), service.location()));
+        }
+        self.write("services.csv", &rows.join("\n"));
+    }
+
     fn load_of(&self, service: &str) -> usize {
         let mapping = self.server.namespace().mapping();
         mapping.iter().filter(|(_, row)| row.clone().any(|it| it == service)).count()
@@ -59,11 +70,22 @@ fn the_daily_jobs_work_in_their_order() {
     let lab =
         Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
     lab.server.namespace().settings.lists_all_prefixes = depth::is_deep();
+    lab.write_spreadsheet(4);
     let (mut exports, mut loads) = (String::new(), Vec::new());
     for section in page().split("\n## ").skip(1) {
         let title = section.lines().next().unwrap();
         match title {
+            "Check the mapping" => {
+                let readme = read("README.md");
+                let line = readme.lines().find(|line| line.starts_with("meta0 bootstrap")).unwrap();
+                assert_eq!(lab.shell(&line.replace("--digits 2", "--digits 1")).0, Some(0));
+                let (status, text) =
+                    lab.shell(&format!("{exports}meta0 check --mapping first.json"));
+                assert_eq!(status, Some(0), "{text}");
+                assert_eq!([lab.load_of(SERVICES[0]), lab.load_of(SERVICES[1])], [8, 16]);
+            }
             "Move bases to new services" => {
+                lab.write_spreadsheet(6);
                 // The services load the first mapping when they start, or within a minute.
                 for service in &SERVICES[..4] {
                     lab.server.namespace().stop(service);
@@ -99,6 +121,9 @@ fn the_daily_jobs_work_in_their_order() {
     loads.dedup();
     assert_eq!(loads, [[0, 0], [1, 1], [0, 1], [0, 0], [0, 1]]);
     assert!(digits(1).bases().all(|base| lab.server.namespace().lost(base) == 0));
+    let (status, text) = lab.shell(&format!("{exports}meta0 check"));
+    assert!(status == Some(0) && text.starts_with("OK: "), "{text}");
+    assert!(lab.load_of(SERVICES[5]) > lab.load_of(SERVICES[4]) + 4);
 }
 
 /// An `openio` that knows two accounts with a container each. It prints nothing if its arguments have

@@ -372,3 +372,32 @@ fn the_old_addresses_that_meta0_services_store_block_no_run() {
     assert_eq!(lab.json("check --fail-on stale_meta0", 0).get("down_meta0"), None);
     assert_eq!(lab.report("", 0)["done"], moves_to_finish());
 }
+
+#[test]
+fn beside_a_file_of_services_the_namespace_says_what_is_down() {
+    let lab = Lab::new();
+    lab.server.namespace().stop("a:1");
+    let down = |mapping: &str| {
+        let report = lab.json(&format!("check --services services.json {mapping}"), 1);
+        let services = crate::program::services(&report["before"]);
+        services["a:1"]["up"] == false
+    };
+    assert!(down(""));
+    assert!(!down("--mapping mapping.json"));
+}
+
+#[test]
+fn a_file_that_lacks_a_service_which_is_up_and_holds_bases_is_a_mistake() {
+    let mut mapping = before();
+    mapping.assign_services(base(digits(1), "0"), ["a:1", "b:1", "d:1"]).unwrap();
+    let server = Server::start(Namespace::new(["e:1"], &mapping, Settings::default()), LINK_TIME);
+    let lab = Lab { server, folder: tempfile::tempdir().unwrap() };
+    let list = lab.send("GET", "conscience/list?type=meta1", "");
+    let mut list: Vec<Value> = serde_json::from_str(&list).unwrap();
+    list.retain(|service| service["addr"] != "d:1");
+    lab.write("short.json", &json!(list).to_string());
+
+    assert_refused(&mut lab.live("rebalance --services short.json"), 2, "lists one of them as up");
+    lab.server.namespace().stop("d:1");
+    lab.stdout("rebalance --services short.json", 0);
+}

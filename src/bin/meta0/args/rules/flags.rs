@@ -6,10 +6,10 @@ use std::num::NonZeroU32;
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::files::{Caps, Degradation, RulesFile};
-use meta0::parts::LoadLevel;
+use meta0::parts::{LoadLevel, Size};
 use meta0::{Digits, MinDist, Tolerance};
 
-use crate::args::{Weight, at_most, file, load_level, max_load, name, replicas, weight, whole};
+use crate::args::{at_most, file, load_level, max_load, name, replicas, weight, whole};
 use crate::input::Input;
 use crate::live::NamespaceArgs;
 
@@ -93,10 +93,10 @@ pub(super) struct Flags {
     hold_base: Vec<String>,
 
     /// Weight of a service, such as 2 or 3.64. If the sizes in the list have units, 960GB works too.
-    /// Twice the weight gives twice the bases. Address, ID or location; can be repeated [default: from
-    /// the list, or 1]
+    /// Twice the weight gives twice the bases. Address, ID or location; can be repeated [default: the
+    /// size in the list or in the rules, or 1]
     #[arg(long, value_name = "SERVICE=N", value_parser = weight)]
-    pub(super) weight: Vec<(String, Weight)>,
+    weight: Vec<(String, Size)>,
 
     /// Take the weights from a number in the list of services, such as tag.capacity or a column of
     /// CSV. --weight overrides it [default: the column weight, or the only column size or capacity]
@@ -147,8 +147,8 @@ impl Flags {
         for named_load in max_load {
             layers.push(layer(|file| file.max_load = BTreeMap::from([named_load])));
         }
-        for (name, Weight { number, .. }) in weight {
-            layers.push(layer(|file| file.weight = BTreeMap::from([(name, number)])));
+        for named_weight in weight {
+            layers.push(layer(|file| file.weight = BTreeMap::from([named_weight])));
         }
         layers
     }

@@ -25,7 +25,8 @@ impl RuleArgs {
     }
 
     /// Fetches the services and the mapping from the namespace, if one is named. An input is
-    /// skipped if the command doesn't need it (`None`), or if it already has a file.
+    /// skipped if the command doesn't need it (`None`), or if it already has a file. Beside a
+    /// file of services and its own mapping, the namespace gives their states.
     pub(crate) fn fetch(
         &mut self,
         services: Option<&mut Option<Input>>,
@@ -34,11 +35,13 @@ impl RuleArgs {
         if !self.live.is_given() {
             return Ok(());
         }
+        let has_list = services.as_ref().is_some_and(|input| input.is_some());
         let missing_services = services.filter(|input| input.is_none());
         let missing_mapping = mapping.filter(|input| input.is_none());
         let fetched = match (&missing_services, &missing_mapping) {
             (None, None) => return Ok(()),
             (Some(_), None) => "services",
+            (None, Some(_)) if has_list => "states, mapping",
             (None, Some(_)) => "mapping",
             (Some(_), Some(_)) => "services, mapping",
         };
@@ -48,6 +51,8 @@ impl RuleArgs {
             let needs_stats = self.wants_stats || self.weighs_by_stats();
             *input = Some(namespace.services(needs_stats)?);
             self.live.has_given_services = true;
+        } else if has_list {
+            self.live.states = Some(namespace.services(false)?);
         }
         if let Some(input) = missing_mapping {
             let mapping = namespace.mapping()?.ok_or_else(|| namespace.without_mapping())?;

@@ -5,7 +5,7 @@ use std::slice;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::parts::Naming;
+use meta0::parts::{Naming, RuleKey};
 use meta0::{Level, Topology};
 
 use crate::failure::Failure;
@@ -116,7 +116,22 @@ fn service_names(rules: &RulesFile) -> BTreeSet<String> {
     listed_names(rules).flat_map(|name| expanded(name)).collect()
 }
 
-pub(super) fn listed_names(rules: &RulesFile) -> impl Iterator<Item = &String> {
+/// The names of services, locations or bases under a key.
+pub(super) fn names_under(rules: &RulesFile, key: RuleKey) -> Vec<String> {
+    match key {
+        RuleKey::AtMost => {
+            rules.at_most.iter().flat_map(|caps| caps.domains.keys()).cloned().collect()
+        }
+        RuleKey::Drained => rules.drained.clone(),
+        RuleKey::Held => rules.held.clone(),
+        RuleKey::HeldBases => rules.held_bases.clone(),
+        RuleKey::MaxLoad => rules.max_load.keys().filter(|&name| name != "*").cloned().collect(),
+        RuleKey::Weight => rules.weight.keys().cloned().collect(),
+        RuleKey::WeightFrom => Vec::from_iter(rules.weight_from.clone()),
+    }
+}
+
+fn listed_names(rules: &RulesFile) -> impl Iterator<Item = &String> {
     let listed = rules.drained.iter().chain(&rules.held);
     let capped = rules.at_most.iter().flat_map(|caps| caps.domains.keys());
     listed.chain(rules.weight.keys()).chain(rules.max_load.keys()).chain(capped)

@@ -1,19 +1,18 @@
 //! Puts a rules file under the options of the command line.
 
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::{env, fmt};
 
 use itertools::Itertools;
-use meta0::PrefixMapping;
-use meta0::files::RulesFile;
+use meta0::files::{RulesFile, Setup};
 use meta0::parts::RuleKey;
 use meta0::parts::{InputError, Naming};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::removal::{has_any_name, listed_names, remove};
+use super::removal::{has_any_name, names_under, remove};
 use super::{RuleArgs, merge};
-use crate::args::cluster::Cluster;
 use crate::args::gone::gone_note;
 use crate::failure::advice::GivenLimits;
 use crate::failure::{Failure, Kind};
@@ -148,45 +147,34 @@ impl RuleArgs {
 
     /// Where the names under a key are from, for errors: the option, the rules file, or both.
     pub(super) fn origin(&self, key: RuleKey) -> String {
-        let (option, has_names): (_, fn(&RulesFile) -> bool) = match key {
-            RuleKey::AtMost => ("--at-most", |file| {
-                file.at_most.as_ref().is_some_and(|caps| !caps.domains.is_empty())
-            }),
-            RuleKey::Drained => ("--drain", |file| !file.drained.is_empty()),
-            RuleKey::Held => ("--hold", |file| !file.held.is_empty()),
-            RuleKey::HeldBases => ("--hold-base", |file| !file.held_bases.is_empty()),
-            RuleKey::MaxLoad => ("--max-load", |file| !file.max_load.is_empty()),
-            RuleKey::Weight => ("--weight", |file| !file.weight.is_empty()),
-            RuleKey::WeightFrom => ("--weight-from", |file| file.weight_from.is_some()),
+        let option = match key {
+            RuleKey::Drained => "--drain".to_owned(),
+            RuleKey::Held => "--hold".to_owned(),
+            RuleKey::HeldBases => "--hold-base".to_owned(),
+            _ => option_for(&key.to_string()),
         };
+        let has_names = |file| !names_under(file, key).is_empty();
         match self.loaded.as_ref().filter(|loaded| has_names(&loaded.stored)) {
             Some(loaded) if has_names(&self.typed) => format!("{option} or {}", loaded.file),
             Some(loaded) => format!("{}: {key}", loaded.file),
-            None => option.to_owned(),
+            None => option,
         }
     }
 
     /// An error of the library, which names the key of a rules file, with the origin of this key.
-    pub(super) fn traced(&self, mut error: InputError) -> InputError {
-        if let Some(key) = error.rule {
-            error.key = self.origin(key);
+    pub(crate) fn traced(&self, mut error: InputError) -> InputError {
+        match error.rule {
+            Some(key) => error.key = self.origin(key),
+            None if error.key.is_empty() => {}
+            None => error.key = option_for(&error.key),
         }
         error
     }
 
-    /// The names that are in the rules file only, and no longer in the cluster, in ascending order.
-    /// They are ignored.
-    pub(crate) fn obsolete(&self, naming: Naming<'_>) -> Vec<String> {
-        let Some(loaded) = &self.loaded else { return Vec::new() };
-        let mut untyped = loaded.stored.clone();
-        untyped.remove_names(&listed_names(&self.typed).cloned().collect::<Vec<_>>());
-        untyped.gone(naming)
-    }
-
-    /// A note about the obsolete names in the rules file.
-    pub(crate) fn obsolete_note(&self, naming: Naming<'_>) -> Option<Note> {
-        let loaded = self.loaded.as_ref()?;
-        gone_note(&loaded.input, &self.obsolete(naming), naming)
+    /// A note about the names in the rules file that the cluster no longer has.
+    pub(crate) fn obsolete_note(&self, setup: &Setup) -> Option<Note> {
+        let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
+        gone_note(&self.loaded.as_ref()?.input, &setup.gone, naming)
     }
 
     /// The text of the rules file with these arguments.
@@ -204,35 +192,25 @@ impl RuleArgs {
         file
     }
 
-    /// The rules in force, without obsolete names.
-    pub(super) fn current(&self, naming: Naming<'_>) -> RulesFile {
-        let mut file = self.merged.clone();
-        file.remove_names(&self.obsolete(naming));
-        file
-    }
-
-    /// Gives a file the last cap, weight and maximum load of each domain and service. Only a cluster
-    /// shows that two names mean the same one.
-    pub(super) fn with_numbers(&self, mut file: RulesFile, naming: Naming<'_>) -> RulesFile {
+    /// The rules in force, in which the last cap, weight and maximum load of each domain and service
+    /// counts. Only a cluster shows that two names mean the same one.
+    pub(crate) fn for_cluster(&self, naming: Naming<'_>) -> Cow<'_, RulesFile> {
+        // The file has one layer, and so have all options without such a number.
+        if self.layers.len() <= 1 + usize::from(self.loaded.is_some()) {
+            return Cow::Borrowed(&self.merged);
+        }
         let exact = merge(self.layers.iter().map(|layer| layer.with_exact_names(naming)));
+        let mut file = self.merged.clone();
         file.at_most = exact.at_most;
         file.max_load = exact.max_load;
         file.weight = exact.weight;
-        file
+        Cow::Owned(file)
     }
+}
 
-    /// The rules in force for a list of services, without obsolete names.
-    pub(crate) fn to_file_for(
-        &self,
-        listed: &Cluster,
-        mapping: Option<&PrefixMapping>,
-    ) -> RulesFile {
-        let naming = Naming { cluster: &listed.topology, mapping };
-        let mut file = self.with_numbers(self.merged.clone(), naming);
-        file.weight_from = self.weight_source(listed).map(str::to_owned);
-        file.remove_names(&self.obsolete(naming));
-        file
-    }
+/// The option with the name of a key.
+pub(super) fn option_for(key: &str) -> String {
+    format!("--{}", key.replace('_', "-"))
 }
 
 /// The keys whose `stored` value the options have replaced.

@@ -4,14 +4,15 @@ use clap::{Args, ValueHint};
 use meta0::review::Wish;
 use meta0::{CheckOptions, PrefixMapping};
 
-use crate::args::Cluster;
 use crate::args::no_effect::ignored_note;
-use crate::args::{ClusterArgs, ConfirmArgs, PageArgs, ReportArgs, RuleArgs, hide, order};
+use crate::args::{ClusterArgs, ConfirmArgs, PageArgs, ReportArgs, RuleArgs, hide, order, reject};
+use crate::cluster::topology::restricted;
 use crate::failure::Failure;
 use crate::live::{Namespace, Uploaded, YES};
 use crate::notes::services::service_notes;
-use crate::notes::sizes::size_column_note;
+use crate::notes::sizes::{size_column_note, unstored_sizes_note};
 use crate::output::{Output, Staged, reject_overwrites};
+use crate::planning::mistakes_of;
 use crate::report::{Assessment, Fact, Report, Snapshot, Verdict, kept_data, survived_losses};
 use crate::text::note::Note;
 use crate::text::words::escaped;
@@ -76,12 +77,15 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     args.reject_outputs()?;
     let mut namespace =
         if args.upload { Some(connect(&mut args.rules, &args.cluster)?) } else { None };
-    let cluster = args.read_cluster()?;
-    let topology = &args.rules.restrict(&cluster.topology, None)?;
+    args.rules.fetch(Some(args.cluster.services_mut()), None)?;
+    let mut cluster = args.cluster.read(&args.rules)?;
+    let confirm = ConfirmArgs::default();
+    let setup = args.rules.setup(&mut cluster, PrefixMapping::new(args.rules.digits()), confirm)?;
+    let topology = &restricted(&setup)?;
 
-    let empty = PrefixMapping::new(args.rules.digits());
-    let setup = args.rules.setup(cluster.topology.clone(), empty, ConfirmArgs::default())?;
-    let review = &setup.review(&Wish::bootstrap(args.seed)).map_err(|refusal| {
+    let result = setup.review(&Wish::bootstrap(args.seed));
+    reject(&confirm.warnings(&setup, mistakes_of(&result)))?;
+    let review = &result.map_err(|refusal| {
         Failure::refused(&refusal, &setup, &[], args.rules.limits())
             .with_list_warnings(&cluster.notes)
     })?;
@@ -90,12 +94,15 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let mut files = Staged::default();
     files.add("mapping", args.output.as_ref(), |out| mapping.write_json(out))?;
     let mut notes = service_notes(&cluster, review);
-    notes.extend(size_column_note(&cluster));
+    notes.extend(size_column_note(&cluster, &setup.topology));
+    if args.output.is_some() || args.upload {
+        notes.extend(unstored_sizes_note(&cluster, args.cluster.services()?, &args.rules));
+    }
     notes.extend(ignored);
     let warnings = &cluster.location_warnings(&review.drawbacks);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
-    let weight_source = args.rules.weight_source(&cluster);
+    let weight_source = cluster.weight_source.as_deref();
     let assessment = Assessment { weight_source, warnings, notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;
@@ -154,12 +161,6 @@ impl BootstrapArgs {
         let [html, svg] = self.page.outputs();
         reject_overwrites(&[self.cluster.input(), self.rules.input()], &[mapping, html, svg])?;
         self.cluster.reject_outputs([mapping])
-    }
-
-    /// The services of the file or the namespace, with their weights.
-    fn read_cluster(&mut self) -> Result<Cluster, Failure> {
-        self.rules.fetch(Some(self.cluster.services_mut()), None)?;
-        self.rules.applied_to(self.cluster.read(&self.rules)?, None)
     }
 
     /// The last lines of the report: where the mapping is, or how to write it.

@@ -121,7 +121,7 @@ fn report_curve(
         .warnings(context.cluster.obsolete.as_slice())
         .warnings(&context.warnings)
         .notes(context.cluster.notes.clone());
-    report.facts = Fact::list("added", added_text(&context.cluster.topology, None));
+    report.facts = Fact::list("added", added_text(&context.setup.topology, None));
     report.page_head = Some(full_head);
     report.sections.push(curve_section(curve));
     report.publish(&Json { moves, curve }, args.report.format, &args.page)

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use clap::Args;
 use itertools::Itertools;
 use meta0::Topology;
+use meta0::files::Setup;
 use meta0::operations::ReaddressError;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::review::Wish;
@@ -146,8 +147,8 @@ impl ReplaceArgs {
 /// unknown services, since all old addresses are unknown.
 fn readdress(args: &ReplaceArgs, named: &[Pair]) -> Result<Verdict, Failure> {
     let files = PlanFiles::from_args(&args.plan, &args.input)?;
-    let (cluster, before) = args.input.read()?;
-    let topology = &cluster.topology;
+    let (cluster, Setup { topology, mapping: before, .. }) = args.input.setup()?;
+    let topology = &topology;
 
     let sockets = before.names().filter_map(|name| name.parse::<SocketAddr>().ok());
     let by_ip = sockets.into_group_map_by(SocketAddr::ip);

@@ -5,16 +5,15 @@ use std::collections::BTreeSet;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::{RulesFile, Setup};
-use meta0::parts::Naming;
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
-use meta0::review::{Concern, Review, Wish};
+use meta0::review::{Concern, Mistake, Review, Wish};
 use meta0::run::Preview;
 use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Topology};
 use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
-use crate::args::{Format, InputArgs, PageArgs, RuleArgs, Unknown, hide, order};
-use crate::cluster::topology::named_levels;
+use crate::args::{Cluster, Format, InputArgs, PageArgs, Unknown, hide, order};
+use crate::cluster::topology::{named_levels, selected};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
 use crate::input::Placement;
@@ -96,13 +95,21 @@ impl CheckArgs {
         ignored_note("a check", &typed)
     }
 
-    /// Removes the holds from the rules, and returns the rules as they were. Holds have no effect
-    /// on a check, so the report leaves them out.
-    fn remove_holds(&mut self) -> RuleArgs {
-        let with_holds = self.input.rules.clone();
-        self.input.rules.merged.held.clear();
-        self.input.rules.merged.held_bases.clear();
-        with_holds
+    /// The input of the review. Its holds are only for its advice, so the report leaves them out, and a
+    /// wrong one is no error.
+    fn setup(&mut self) -> Result<(Cluster, Setup), Failure> {
+        let (mut cluster, mapping) = self.input.read()?;
+        let InputArgs { rules, confirm, .. } = &mut self.input;
+        let has_holds = !rules.merged.held.is_empty() || !rules.merged.held_bases.is_empty();
+        let with_holds =
+            has_holds.then(|| rules.setup(&mut cluster, mapping.clone(), *confirm).ok());
+        rules.merged.held.clear();
+        rules.merged.held_bases.clear();
+        let setup = match with_holds.flatten() {
+            Some(setup) => setup,
+            None => rules.setup(&mut cluster, mapping, *confirm)?,
+        };
+        Ok((cluster, setup))
     }
 
     /// The verdict on a mapping in this state, with these problems. Only the problems of --fail-on
@@ -279,17 +286,23 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     let meta0 = args.input.rules.live.compare_meta0();
     let proxies = args.input.rules.live.contacted().map_or_default(proxy_notes);
-    let with_holds = args.remove_holds();
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
 
+    let (cluster, mut setup) = args.setup()?;
     let rule_args = &args.input.rules;
-    let (cluster, mut setup) = args.input.setup()?;
     if let Some(mark) = &meta0.mark {
         setup = setup.with_mark(mark, mark.is_running(unix_time()));
     }
-    let mistakes = args.input.confirm.inspect(&setup)?;
-    let topology = &rule_args.restrict(&cluster.topology, Some(&setup.mapping))?;
-    let review = &review(setup, &with_holds)?;
+    let topology = &setup.topology.drained(&selected(&setup.topology, setup.options.get_drain()));
+    let review = &setup
+        .review(&Wish::check())
+        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], rule_args.limits()))?;
+
+    // The check has left stray prefixes out, so they are a problem of their own.
+    let is_stray = |mistake: &Mistake| matches!(mistake, Mistake::StrayPrefixes { .. });
+    let (strays, mistakes): (Vec<_>, Vec<_>) = review.mistakes.iter().cloned().partition(is_stray);
+    let [strays, mistakes] =
+        [strays, mistakes].map(|some| args.input.confirm.warnings(&setup, &some));
     let warnings = [cluster.location_warnings(&review.drawbacks), mistakes].concat();
     let mapping = &review.after;
     let state = &review.safety.check_after;
@@ -300,37 +313,26 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
         && are_moving(&args.all_breaches((mapping, topology), rules), mapping, rules.replicas());
     let mut found = mapping_findings(state, is_changing);
     found.extend(namespace_findings(&meta0, &proxies));
+    found.extend(strays.iter().map(|_| Finding::Rules));
 
     let mut notes = service_notes(&cluster, review);
     notes.extend(args.unknown_note(review, &warnings));
-    notes.extend(size_column_note(&cluster));
+    notes.extend(size_column_note(&cluster, topology));
     notes.extend(ignored);
     notes.extend(unseen_meta0_note(&meta0));
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
         verdict: args.verdict(review, &found),
-        weight_source: rule_args.weight_source(&cluster),
+        weight_source: cluster.weight_source.as_deref(),
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,
         down_meta0: &meta0.down_meta0,
-        proxies,
+        input_problems: proxies.into_iter().chain(strays.into_iter().map(Note::problem)).collect(),
         run: run_note(meta0.mark.as_ref(), (mapping, topology), rules.replicas()),
         ..Assessment::of_mapping("check", review, subject, rule_args)
     };
     args.publish(&assessment, is_running)
-}
-
-/// The review of the mapping. Its advice is for a rebalance, to which the holds of the rules apply.
-fn review(mut setup: Setup, rules: &RuleArgs) -> Result<Review, Failure> {
-    let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
-    // A wrong name is an error only in the commands that use it.
-    let held = rules.held(naming).unwrap_or_default();
-    let bases = rules.held_bases(setup.mapping.digits()).unwrap_or_default();
-    setup.options = setup.options.hold(held).hold_bases(bases);
-    setup
-        .review(&Wish::check())
-        .map_err(|refusal| Failure::refused(&refusal, &setup, &[], rules.limits()))
 }
 
 /// A line of `--list`: a breach and its domains.

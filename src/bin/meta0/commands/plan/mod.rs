@@ -113,7 +113,9 @@ impl PlanFileArgs {
         }
         let mut rules = self.rules.0.clone().unwrap_or_default();
         rules.read_file()?;
-        rules.fetch(services, Some(&mut self.mapping))
+        rules.fetch(services, Some(&mut self.mapping))?;
+        self.rules.0.get_or_insert_default().live.states = rules.live.states;
+        Ok(())
     }
 
     pub(super) fn mapping(&self) -> Result<&Input, Failure> {

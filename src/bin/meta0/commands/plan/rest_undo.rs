@@ -149,7 +149,8 @@ impl RestUndoArgs {
 
     fn read(&self) -> Result<Situation, Failure> {
         let old = self.file.plan.read_plan()?;
-        let list = self.services.as_ref().map(Input::read_topology).transpose()?;
+        let states = self.file.rules.0.as_ref().and_then(|rules| rules.live.states.as_ref());
+        let list = self.services.as_ref().map(|list| list.read_topology(states)).transpose()?;
         let (cluster, list_notes) = list.unzip();
         let known = cluster.clone().or_else(|| known_services(&old));
         let file = self.file.mapping()?;

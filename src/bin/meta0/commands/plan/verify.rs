@@ -1,7 +1,6 @@
 //! `meta0 plan verify`: whether the claims of a plan are true.
 
 use clap::{Arg, Args};
-use meta0::parts::Naming;
 use meta0::plans::{Verified, VerifyError};
 use meta0::proof::Goal;
 use meta0::review::Concern;
@@ -11,7 +10,7 @@ use serde::Serialize;
 
 use crate::args::Cluster;
 use crate::args::RuleArgs;
-use crate::args::{ClusterArgs, FormatArgs};
+use crate::args::{ClusterArgs, ConfirmArgs, FormatArgs};
 use crate::commands::plan::{PlanFileArgs, reject_other_cluster};
 use crate::failure::Failure;
 
@@ -68,9 +67,9 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
     rules.read_file()?;
 
     let plan = args.file.plan.read_plan()?;
-    let (cluster, mapping) = args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
-    let topology = &weighed_as_planned(&plan, &rules, cluster.clone(), &mapping)?;
-    let obsolete = rules.obsolete_note(Naming { cluster: topology, mapping: Some(&mapping) });
+    let (mut cluster, mapping) =
+        args.cluster.read_with(&rules, args.file.mapping()?, plan.digits())?;
+    let topology = &weighed_as_planned(&plan, rules, &mut cluster, &mapping)?;
     if let (_, Some(file)) = services_input {
         reject_other_cluster(&plan, file, service_names(topology))?;
     }
@@ -90,7 +89,7 @@ pub(super) fn run(mut args: VerifyArgs) -> Result<Verdict, Failure> {
         .warnings(&cluster.location_warnings(&warnings))
         .notes(cluster.notes)
         .detail(Detail::SHORT);
-    report.warnings(obsolete.as_slice()).print(&json, args.report.format, false)
+    report.warnings(cluster.obsolete.as_slice()).print(&json, args.report.format, false)
 }
 
 /// The IDs and the addresses of all services.
@@ -134,23 +133,31 @@ struct Json {
     losses: Vec<ToleranceDrop>,
 }
 
-/// The cluster with the weights of the rules. A plan has its own weights, so the sizes of the list
-/// count only if the rules give some services other weights than the plan has without them.
+/// The cluster with the weights of the rules. A plan has its own weights, so sizes count only if the
+/// rules give some services other weights than the plan has without them.
 fn weighed_as_planned(
     plan: &Plan,
-    rules: &RuleArgs,
-    mut listed: Cluster,
+    mut rules: RuleArgs,
+    listed: &mut Cluster,
     mapping: &PrefixMapping,
 ) -> Result<Topology, Failure> {
-    let size_key = listed.size_key.take();
-    let without_sizes = rules.weigh(&listed, Some(mapping));
+    rules.merged.digits = Some(plan.digits());
+    rules.merged.held.clear();
+    rules.merged.held_bases.clear();
+    let weigh = |rules: &RuleArgs, listed: &mut Cluster| {
+        rules.setup(listed, mapping.clone(), ConfirmArgs::default()).map(|setup| setup.topology)
+    };
+    let with_sizes = weigh(&rules, listed)?;
+    if rules.merged.weight_from.is_some() {
+        return Ok(with_sizes);
+    }
+
+    rules.merged.size.clear();
+    let mut bare = Cluster { topology: listed.topology.without_sizes(), ..Cluster::without_list() };
     let differs = |topology: &Topology| {
         let weighted = topology.services().iter().filter(|service| service.weight().get() > 1);
         topology.has_weights()
             && weighted.map(|service| (service.address(), service.weight())).ne(plan.weights())
     };
-    if size_key.is_none() || without_sizes.as_ref().is_ok_and(|topology| !differs(topology)) {
-        return without_sizes;
-    }
-    rules.weigh(&Cluster { size_key, ..listed }, Some(mapping))
+    Ok(weigh(&rules, &mut bare).ok().filter(|topology| !differs(topology)).unwrap_or(with_sizes))
 }

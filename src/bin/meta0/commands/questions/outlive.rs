@@ -9,6 +9,7 @@ use meta0::{CheckOptions, CheckReport, Level, RebalanceOptions, Rules, Topology}
 use serde::Serialize;
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, level, order, require_level, up_to};
+use crate::cluster::topology::restricted;
 use crate::failure::Failure;
 use crate::failure::advice::risk_lines;
 use crate::output::reject_overwrites;
@@ -63,7 +64,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
     let ways = mapping
         .ways_to_outlive(cluster, args.lost, args.losses, options)
         .map_err(|error| Failure::because("no answer", &error))?;
-    let target = rule_args.restrict(cluster, Some(mapping))?;
+    let target = restricted(&setup)?;
     let obstacle = obstacle(&target, options, args.losses);
     let risk = Risk::new((mapping, cluster), args.lost, args.losses);
     let outlived = Outlived { risk, ways: &ways, cluster, obstacle };

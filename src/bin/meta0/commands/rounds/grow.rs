@@ -2,11 +2,13 @@
 
 use clap::Args;
 use meta0::CheckOptions;
-use meta0::questions::{RoundFile, RoundRebalance};
+use meta0::parts::Naming;
+use meta0::questions::{PreparedScenario, RoundFile, RoundRebalance, Scenario};
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, order};
 use crate::cluster::planned::parse_pattern;
-use crate::commands::rounds::{Source, play, prepare};
+use crate::cluster::topology::restricted;
+use crate::commands::rounds::{Source, play};
 use crate::failure::Failure;
 use crate::output::reject_overwrites;
 use crate::report::{Snapshot, Verdict};
@@ -43,21 +45,21 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     args.input.cluster.add(&args.steps);
 
     let InputArgs { rules, confirm, .. } = &args.input;
-    let (listed, mapping) = args.input.read_listed()?;
     // This checks the rules too, so that errors name the options and not the keys of a rules file.
-    let (cluster, setup) = args.input.setup_with(rules, listed.clone(), mapping.clone())?;
-    rules.restrict(&cluster.topology, Some(&mapping))?;
+    let (cluster, setup) = args.input.setup()?;
+    restricted(&setup)?;
     let warnings = args.input.warnings(&cluster, &setup)?;
 
-    let rules_file = rules.to_file_for(&listed, Some(&mapping));
+    let file =
+        rules.for_cluster(Naming { cluster: &cluster.topology, mapping: Some(&setup.mapping) });
     let round_files = round_files(&args.steps);
-    let (mut scenario, rounds) =
-        prepare(&rules_file, &round_files, &listed, Some(mapping), *confirm)?;
-    let mut played = play(&mut scenario, rounds)?;
+    let PreparedScenario { scenario, rounds, .. } =
+        Scenario::of_files(&file, &round_files, &cluster.topology, Some(setup.mapping.clone()))?;
+    let mut scenario = scenario.dead(confirm.dead).missing(confirm.missing);
+    let mut played = play(&mut scenario, &rounds, &round_files)?;
 
-    let grown = rules.with_unit(&listed, scenario.topology().clone());
-    let end = (scenario.mapping(), &grown);
-    let sizes = cluster.unresized.as_ref().unwrap_or(&cluster.topology);
+    let end = (scenario.mapping(), scenario.topology());
+    let sizes = cluster.unresized.as_ref().unwrap_or(&setup.topology);
     let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
     let before = Snapshot::new("before", &check, (&setup.mapping, sizes));
     played.add_room(before, end);

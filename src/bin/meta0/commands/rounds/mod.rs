@@ -5,17 +5,14 @@ pub(super) mod scenario;
 
 use std::cmp::Reverse;
 
-use meta0::files::RulesFile;
-use meta0::parts::InputError;
+use meta0::Level;
 use meta0::plans::Shortfall;
-use meta0::questions::{ExpectedOutcome, Outcome, Round, RoundFile, Scenario};
+use meta0::questions::{Outcome, Round, RoundFile, Scenario};
 use meta0::reports::UsableSpace;
 use meta0::review::{Concern, Drawback};
-use meta0::{Level, PrefixMapping};
 use serde::Serialize;
 
-use crate::args::Cluster;
-use crate::args::{ConfirmArgs, PageArgs, ReportArgs};
+use crate::args::{PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
@@ -27,13 +24,6 @@ use crate::report::{
 use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{escaped, fitting, plural, repeated_option};
-
-/// A round with its name and its expected result.
-pub(crate) struct NamedRound {
-    name: String,
-    round: Round,
-    expected: ExpectedOutcome,
-}
 
 /// Where the rounds come from.
 #[derive(Clone, Copy)]
@@ -80,40 +70,24 @@ struct Warning<'a> {
     drawback: &'a Drawback,
 }
 
-/// A scenario with its rounds, as [`Scenario::of_files`] makes them.
-pub(crate) fn prepare(
-    rules: &RulesFile,
-    files: &[RoundFile],
-    cluster: &Cluster,
-    mapping: Option<PrefixMapping>,
-    confirm: ConfirmArgs,
-) -> Result<(Scenario, Vec<NamedRound>), InputError> {
-    let (scenario, rounds) =
-        Scenario::of_files(rules, files, &cluster.topology, cluster.list.sizes(), mapping)?;
-    let scenario = scenario.dead(confirm.dead).missing(confirm.missing);
-    let mut named = Vec::new();
-    for (place, (round, file)) in rounds.into_iter().zip(files).enumerate() {
-        named.push(NamedRound { name: file.title(place), round, expected: file.expect.clone() });
-    }
-    Ok((scenario, named))
-}
-
 /// Plays the rounds in turn. If the rules can't be satisfied in a round, that is an unexpected
 /// result, and the next round still follows.
 pub(crate) fn play(
     scenario: &mut Scenario,
-    rounds: Vec<NamedRound>,
+    rounds: &[Round],
+    files: &[RoundFile],
 ) -> Result<PlayedRounds, Failure> {
     let levels = named_levels(scenario.topology()).collect();
     let mut played = Vec::new();
-    for NamedRound { name, round, expected } in rounds {
+    for (place, (round, file)) in rounds.iter().zip(files).enumerate() {
+        let name = file.title(place);
         let failed = |error| Failure::because(&name, &error);
-        let (outcome, refused) = scenario.play_or_skip_plans(&round).map_err(failed)?;
+        let (outcome, refused) = scenario.play_or_skip_plans(round).map_err(failed)?;
         let mut missed = Vec::new();
         if let Some(error) = refused {
             missed.push(format!("the rules can't be satisfied: {error}"));
         }
-        missed.extend(expected.differences(&outcome));
+        missed.extend(file.expect.differences(&outcome));
         played.push(PlayedRound { name, outcome, missed, space: None });
     }
     Ok(PlayedRounds { levels, rounds: played, room: None, where_to_buy: Vec::new() })

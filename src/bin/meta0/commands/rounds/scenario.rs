@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueHint};
 use meta0::CheckOptions;
 use meta0::files::RulesFile;
-use meta0::parts::Naming;
-use meta0::questions::{FilePart, Scenario, ScenarioFile};
+use meta0::questions::{FilePart, PreparedScenario, RoundFile, Scenario, ScenarioFile};
 use meta0::review::Drawback;
 
 use crate::args::Cluster;
@@ -14,7 +13,7 @@ use crate::args::{
     ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::cluster::warnings::{location_notes, location_warnings};
-use crate::commands::rounds::{NamedRound, PlayedRounds, Source, play, prepare};
+use crate::commands::rounds::{PlayedRounds, Source, play};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
 use crate::output::{reject_overwrites, write_folder};
@@ -76,28 +75,25 @@ pub(crate) struct ScenarioArgs {
 }
 
 pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
-    let Story { mut scenario, rounds, rules, mut warnings, listed, added } = read(args)?;
+    let Story { prepared, files, rules, mut warnings, listed } = read(args)?;
     if args.plans.is_some() {
         reject(&warnings)?;
     }
     warnings.extend(args.unused_options_note());
 
-    let first_mapping = scenario.mapping().clone();
-    let first_sizes = rules.with_unit(&listed, scenario.topology().clone());
-    let first_check = first_mapping.check(&first_sizes, &CheckOptions::new(scenario.rules()));
-    let mut played = play(&mut scenario, rounds)?;
-    let last_sizes = rules.with_unit(&listed, scenario.topology().clone());
-    let end = (scenario.mapping(), &last_sizes);
-    let before = Snapshot::new("", &first_check, (&first_mapping, &first_sizes));
-    played.add_room(before, end);
+    let first = prepared.scenario.dead(args.confirm.dead).missing(args.confirm.missing);
+    let mut scenario = first.clone();
+    let mut played = play(&mut scenario, &prepared.rounds, &files)?;
+    let first_check = first.mapping().check(first.topology(), &CheckOptions::new(first.rules()));
+    let end = (scenario.mapping(), scenario.topology());
+    played.add_room(Snapshot::new("", &first_check, (first.mapping(), first.topology())), end);
 
+    let added: Vec<_> = files.into_iter().flat_map(|round| round.add).collect();
     let slips = Drawback::of_locations_beside(scenario.mapping(), scenario.topology(), &[]);
     let added = rules.planned(scenario.topology(), &added)?;
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     warnings.extend(location_notes(&slips, scenario.topology()));
-    // The rules can name services that join in a round.
-    let naming = Naming { cluster: scenario.topology(), mapping: Some(scenario.mapping()) };
-    warnings.extend(rules.obsolete_note(naming));
+    warnings.extend(rules.obsolete_note(&prepared.setup));
     if let Some(dir) = &args.plans {
         write_folder("--plans", dir, &plan_files(&played))?;
     }
@@ -139,15 +135,13 @@ fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
 
 /// The content of a scenario file.
 struct Story {
-    scenario: Scenario,
-    rounds: Vec<NamedRound>,
+    prepared: PreparedScenario,
+    files: Vec<RoundFile>,
     rules: RuleArgs,
     /// What looks like a mistake in the mapping.
     warnings: Vec<Note>,
     /// The list of services, without the rules.
     listed: Cluster,
-    /// The patterns that the rounds add.
-    added: Vec<String>,
 }
 
 /// The input for one `key` of a scenario. A path is relative to the folder of the scenario.
@@ -182,25 +176,17 @@ fn read(args: &ScenarioArgs) -> Result<Story, Failure> {
     let mut rules = rules_input.as_ref().map(RuleArgs::read).transpose()?.unwrap_or_default();
     let typed = args.rules.0.as_ref().and_then(|options| options.typed.location_from_address);
     rules.merged.location_from_address = typed.or(rules.merged.location_from_address);
-    let cluster = services_input.read_cluster(rules.list_options())?;
-    let mapping = match &mapping_input {
-        Some(input) => {
-            Some(rules.with_digits(input.read_mapping(rules.digits(), Some(&cluster.topology))?))
-        }
-        None => None,
-    };
-    let mut rules_file = rules.to_file();
-    rules_file.weight_from = rules.weight_source(&cluster).map(str::to_owned);
-    let (scenario, rounds) = prepare(&rules_file, &file.rounds, &cluster, mapping, args.confirm)
+    let listed = services_input.read_cluster(rules.merged.list_options(), None)?;
+    let read_mapping = |input: &Input| input.read_mapping(rules.digits(), Some(&listed.topology));
+    let mapping = mapping_input.as_ref().map(read_mapping).transpose()?;
+    let prepared = Scenario::of_files(&rules.merged, &file.rounds, &listed.topology, mapping)
         .map_err(|error| Failure::from(error).prefixed(&input.to_string()))?;
 
     // Only a mapping of the user can have mistakes. Otherwise the scenario has made a new one.
     let mut warnings = Vec::new();
     if mapping_input.is_some() {
-        let setup =
-            rules.setup(scenario.topology().clone(), scenario.mapping().clone(), args.confirm)?;
-        warnings = args.confirm.inspect(&setup)?;
+        let ConfirmArgs { dead, missing, .. } = args.confirm;
+        warnings = args.confirm.inspect(&prepared.setup.clone().with_answers(dead, missing))?;
     }
-    let added = file.rounds.into_iter().flat_map(|round| round.add).collect();
-    Ok(Story { scenario, rounds, rules, warnings, listed: cluster, added })
+    Ok(Story { prepared, files: file.rounds, rules, warnings, listed })
 }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use meta0::Service;
+use meta0::parts::Unit;
 
 use super::columns::{is_place, normalized};
-use super::units::Unit;
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::first_names;
@@ -45,7 +45,7 @@ impl Topic {
         } else if has(TYPES, last_word) {
             Some(Self::Type)
         } else {
-            words.iter().all(is_about_disks).then_some(Self::Size)
+            (words.iter().all(is_about_disks) && !name.contains('%')).then_some(Self::Size)
         }
     }
 }

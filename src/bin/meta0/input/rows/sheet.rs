@@ -1,21 +1,19 @@
 //! The rows of a list that are services, with only the cells that can matter.
 
 use csv::StringRecord;
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
-use meta0::parts::{Limit, ServiceList, ServiceListError};
-use meta0::{MissingLocation, Service};
+use meta0::Service;
+use meta0::parts::{Limit, ListOptions, ServiceList, ServiceListError, Size};
 
 use super::cells::{host_and_port, is_address, is_placeholder};
 use super::columns::{Columns, HOST, Meaning, normalized};
 use super::grammar::Reader;
 use super::ignored::{self, Topic};
-use super::numbers::Numbers;
 use super::service::Row;
 use super::skipped::{MAX_NAMES, named_lines};
-use super::{Facts, ListOptions, RowsError};
+use super::{Facts, RowsError};
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::{first_n, grouped};
@@ -143,77 +141,38 @@ impl Sheet {
         }
     }
 
-    pub(super) fn services(
-        &self,
-        without_location: MissingLocation,
-    ) -> Result<ServiceList, RowsError> {
+    pub(super) fn services(&self, options: ListOptions<'_>) -> Result<ServiceList, RowsError> {
         let address_key = if self.columns.is_from_openio { "Addr" } else { "address" };
-        let names = |entry: &Entry| {
-            vec![(address_key, entry.address.clone()), ("location", entry.location.clone())]
+        let names = |Entry { line, address, location, .. }: &Entry| {
+            (*line, vec![(address_key, address.clone()), ("location", location.clone())])
         };
         let mut rows = self.entries.iter().map(names).collect_vec();
+        let stated = options.weight_from.and_then(|key| self.place_of(key));
         for (place, (key, index)) in self.kept.iter().enumerate() {
-            let is_field = !self.ignored.contains(index) || ServiceList::is_size(key);
+            let is_field =
+                !self.ignored.contains(index) || ServiceList::is_size(key) || stated == Some(place);
             if !is_field || self.cells(place).all(str::is_empty) {
                 continue;
             }
-            let numbers = Numbers::new(key, self.cells(place));
-            for (Entry { line, cells, .. }, row) in self.entries.iter().zip(&mut rows) {
-                let cell = match key.as_str() {
-                    "score" | "weight" | "max_load" => numbers.plain(&cells[place], *line)?,
-                    "type" => cells[place].to_lowercase(),
-                    // A web page has no-break spaces in `put=80 get=80`.
-                    _ => cells[place].replace('\u{A0}', " "),
-                };
+            for (cell, (_, row)) in self.cells(place).zip(&mut rows) {
+                // A web page has no-break spaces in `put=80 get=80`.
+                let cell =
+                    if key == "type" { cell.to_lowercase() } else { cell.replace('\u{A0}', " ") };
                 row.push((key, cell));
             }
         }
 
-        // The library reads the rows in order, so an error is in the last one that it took.
-        let line = Cell::new(self.header_line);
-        let mut entries = self.entries.iter();
-        let rows =
-            rows.into_iter().inspect(|_| line.set(entries.next().map_or(0, |entry| entry.line)));
-        let others = self.other_types.iter().map(|name| vec![("type", name.clone())]);
-        ServiceList::from_rows(others.chain(rows), without_location).map_err(|error| match error {
-            ServiceListError::NoScores => RowsError::Service(self.header_line, error),
-            _ => RowsError::Service(line.get(), error),
+        rows.extend(self.other_types.iter().map(|name| (0, vec![("type", name.clone())])));
+        ServiceList::from_rows(rows, options).map_err(|error| match error {
+            ServiceListError::Row { line, source } => RowsError::Service(line, *source),
+            ServiceListError::Number(error) => RowsError::Number(error),
+            error => RowsError::Service(self.header_line, error),
         })
     }
 
-    /// Reads a column, or a pair such as `tag.capacity=4` in the columns `Tags` and `Stats`.
-    pub(super) fn add_weights(&self, key: &str, facts: &mut Facts) -> Result<(), RowsError> {
-        let place = self.place_of(key);
-        let mut cells = Vec::new();
-        for entry in &self.entries {
-            let words = entry.cells.iter().flat_map(str::split_whitespace);
-            let mut pairs = words.filter_map(|word| word.split_once('='));
-            let cell = match place {
-                Some(place) => &entry.cells[place],
-                None => {
-                    pairs.find(|(name, _)| name.eq_ignore_ascii_case(key)).unwrap_or_default().1
-                }
-            };
-            cells.extend((!["", "n/a", "null"].contains(&cell)).then_some((entry, cell)));
-        }
-        if place.is_none() && cells.is_empty() {
-            let what = format!("has no column {:?} for --weight-from", shortened(key));
-            let hint = "name a column of this header; `openio` adds some with --tags and --stats";
-            return Err(RowsError::new(self.header_line, what, hint));
-        }
-
-        let numbers = Numbers::new(key, cells.iter().map(|(_, cell)| *cell));
-        for (entry, cell) in cells {
-            facts.numbers.insert(entry.address.clone(), numbers.size(cell, entry.line)?);
-        }
-        facts.unit = numbers.unit;
-        let text = numbers.unit.map(|unit| format!("the unit of --weight is {}", unit.name()));
-        facts.notes.extend(text.map(|text| Note::fact("weights", text)));
-        Ok(())
-    }
-
-    /// Says where the locations are from, and what is ignored. `key` names the column of the weights.
-    pub(super) fn describe(&self, services: &[Service], key: Option<&str>, facts: &mut Facts) {
+    /// Says where the locations are from, and what is ignored.
+    pub(super) fn describe(&self, list: &ServiceList, facts: &mut Facts) {
+        let services = list.services();
         let is_unplaced = |entry: &&Entry| entry.location.split_terminator('.').any(is_placeholder);
         let lines = self.entries.iter().filter(is_unplaced).map(|entry| entry.line).collect_vec();
         if (1..self.entries.len()).contains(&lines.len()) {
@@ -222,8 +181,10 @@ impl Sheet {
             facts.notes.push(Note::with_hint("columns", text, "write the real location").warning());
         }
 
-        let weights = self.place_of(key.unwrap_or("weight"));
+        let weights = self.place_of(list.size_key().unwrap_or("weight"));
         let differs = |place| !self.cells(place).all_equal();
+        let is_size = |cell: &str| cell.replace(',', ".").parse::<Size>().is_ok();
+        let has_sizes = |place| self.cells(place).any(is_size);
         let by_address: BTreeMap<_, _> =
             self.entries.iter().map(|entry| (&*entry.address, &entry.cells)).collect();
         let mut unmentioned = self.ignored.clone();
@@ -234,7 +195,7 @@ impl Sheet {
             } else if let Some(warning) = ignored::warning(&self.names[*index], services, cell_of) {
                 unmentioned.remove(index);
                 facts.notes.push(warning);
-            } else if Topic::of(key) == Some(Topic::Size) && differs(place) {
+            } else if Topic::of(key) == Some(Topic::Size) && differs(place) && has_sizes(place) {
                 // Different weights stand for the sizes.
                 facts.size_columns.extend((!weights.is_some_and(differs)).then(|| key.clone()));
             }

@@ -19,6 +19,7 @@ use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
 use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
 use crate::notes::services::SINGLE_DOMAIN;
+use crate::notes::sizes::store_sizes_hint;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -30,7 +31,7 @@ use crate::report::worst::outlive_hint;
 use crate::report::{Checks, PlanCounts, Report};
 use crate::text::note::{About, Hint, Note};
 use crate::text::selection::Detail;
-use crate::text::words::{agree, first_bases, first_n, plural};
+use crate::text::words::{agree, first_bases, first_n, plural, quoted_option};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]
@@ -55,8 +56,9 @@ pub(crate) struct Assessment<'a> {
     /// The meta0 services that are out of date, and those that are down.
     pub(crate) stale_meta0: &'a [String],
     pub(crate) down_meta0: &'a [String],
-    /// The notes about proxies that fail, and about a run that is under way or was interrupted.
-    pub(crate) proxies: Vec<Note>,
+    /// The problems of the input of a check: proxies that fail, and stray prefixes.
+    pub(crate) input_problems: Vec<Note>,
+    /// The note about a run that is under way or was interrupted.
     pub(crate) run: Option<Note>,
 
     /// Whether warnings have only the hints that lead to a plan which passes `--strict`.
@@ -85,7 +87,7 @@ impl<'a> Assessment<'a> {
             notes: Vec::new(),
             stale_meta0: &[],
             down_meta0: &[],
-            proxies: Vec::new(),
+            input_problems: Vec::new(),
             run: None,
             is_strict: false,
         }
@@ -205,8 +207,8 @@ impl<'a> Assessment<'a> {
         let mut notes = Vec::new();
         for drawback in &self.review.drawbacks {
             match drawback.concern {
-                // These are the hints of the first problem, or among the mistakes of the input.
-                Concern::Unfinished | Concern::NewDomain | Concern::Location => {}
+                // These are the hints of the first problem, or among the notes about the input.
+                Concern::Unfinished | Concern::NewDomain | Concern::Location | Concern::Gone => {}
                 Concern::Limit | Concern::Hold => problems.push(self.note_for(drawback).problem()),
                 _ if drawback.is_warning => warnings.push(self.note_for(drawback)),
                 _ => notes.push(self.note_for(drawback)),
@@ -282,6 +284,11 @@ impl<'a> Assessment<'a> {
             }
             // The note about a run names the command that finishes it.
             Concern::Running => self.run.clone().map_or(note, Note::warning),
+            Concern::NoSize => {
+                let option = quoted_option("--weight", &format!("{}=N", drawback.names[0]));
+                note.hint(store_sizes_hint("FILE", rule_args))
+                    .hint(format!("or give the size as an option: {option}"))
+            }
             Concern::Refill => note.hint(store_drain_hint(
                 &drawback.names,
                 rule_args.loaded.as_ref().and_then(RulesSource::path),
@@ -330,7 +337,7 @@ impl<'a> Assessment<'a> {
         let meta0_notes = meta0_notes.into_iter().flatten().collect();
         let new_cap = self.review.find(Concern::NewDomain).map(Drawback::fact);
         Problems::new(self.subject, self.rules(), self.plan(), new_cap)
-            .with_namespace(self.proxies.clone(), meta0_notes)
+            .with_namespace(self.input_problems.clone(), meta0_notes)
     }
 
     /// The problems, with the hints for the mapping below the first one that is about it.
@@ -418,8 +425,7 @@ impl<'a> Assessment<'a> {
         let (mapping, cluster) = self.before.unwrap_or(self.subject).placement;
         let naming = Naming { cluster, mapping: Some(mapping) };
         let drained = &self.rule_args.merged.drained;
-        let obsolete =
-            if drained.is_empty() { Vec::new() } else { self.rule_args.obsolete(naming) };
+        let obsolete = self.review.find(Concern::Gone).map_or(&[][..], |gone| &gone.names);
         let is_obsolete = |name: &String| obsolete.binary_search(name).is_ok();
         let names = |name: &String| {
             if is_obsolete(name) { vec![name.clone()] } else { naming.expand(name) }

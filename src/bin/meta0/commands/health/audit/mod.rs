@@ -175,7 +175,7 @@ fn audit_namespace(
 impl AuditArgs {
     /// A run that audits all services of the namespace. It has not begun.
     fn driver(&self, namespace: &mut Namespace) -> Result<Driver, Failure> {
-        let (topology, _) = namespace.services(false)?.read_topology()?;
+        let (topology, _) = namespace.services(false)?.read_topology(None)?;
         let options = namespace
             .options()
             .jobs(self.jobs.into())

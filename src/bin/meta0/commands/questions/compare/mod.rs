@@ -15,9 +15,9 @@ use crate::args::{InputArgs, PageArgs, ReportArgs, RuleArgs, default_rules_file,
 use crate::cluster::added::added_text;
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::input::{Input, Placement};
+use crate::input::{FileKind, Input, Placement};
 use crate::notes::plan::first_line_text;
-use crate::output::reject_overwrites;
+use crate::output::{reject_overwrites, reject_shared_stdin};
 use crate::report::{
     Assessment, Fact, Medium, Report, Risk, RoomChange, Snapshot, Verdict, max_load_text,
     rules_lines, weights_text,
@@ -86,34 +86,46 @@ fn read_rules(from_file: Option<&Input>, to: &mut RuleArgs) -> Result<RuleArgs, 
 pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let from_file = args.old_rules_file();
     let from_file = from_file.as_ref();
-    let from = read_rules(from_file, &mut args.input.rules)?;
+    let mut from = read_rules(from_file, &mut args.input.rules)?;
     args.input.fetch()?;
     let mut inputs = args.input.inputs().to_vec();
     inputs.push(("--from-rules", from_file));
     reject_overwrites(&inputs, &args.page.outputs())?;
 
+    reject_shared_stdin(&inputs)?;
+
+    // Each set of rules can take its weights from another column, and so reads the list for itself.
+    let list = args.input.cluster.services()?.buffered(FileKind::SERVICES)?;
+    *args.input.cluster.services_mut() = Some(list);
     let to = &args.input.rules;
-    let (listed, mapping) = args.input.read_listed()?;
-    let (old_cluster, old) = args.input.setup_with(&from, listed.clone(), mapping.clone())?;
-    let (cluster, new) = args.input.setup_with(to, listed, mapping.clone())?;
+    from.merged.digits = to.merged.digits;
+    from.merged.location_from_address = to.merged.location_from_address;
+    from.live.states.clone_from(&to.live.states);
+    let (mut cluster, mapping) = args.input.read()?;
+    let has_same_list = from.merged.weight_from == to.merged.weight_from;
+    let mut old_cluster =
+        if has_same_list { cluster.clone() } else { args.input.cluster.read(&from)? };
+    let old = from.setup(&mut old_cluster, mapping.clone(), args.input.confirm)?;
+    let new = to.setup(&mut cluster, mapping, args.input.confirm)?;
+    let mapping = &new.mapping;
     let review = &args.input.rebalance(&new)?;
 
     let mut warnings = args.input.warnings(&cluster, &new)?;
     // Both sets of rules can be from one file.
     let is_new = |note: &Note| warnings.iter().all(|other| other.text != note.text);
-    warnings.extend(old_cluster.obsolete.filter(is_new));
+    warnings.extend(old_cluster.obsolete.take().filter(is_new));
     warnings.extend(from_file.and_then(|file| restrictions_note(file, &from, to)));
 
     let comparison = &old.compare(review).map_err(|error| Failure::because("no answer", &error))?;
     let planned = (&review.after, &new.topology);
     let check = &comparison.to.report;
     let mut after = Snapshot::new("with the new rules", check, planned);
-    let mut before = Snapshot::new("now", &comparison.now, (&mapping, &old.topology));
+    let mut before = Snapshot::new("now", &comparison.now, (mapping, &old.topology));
     // Sizes that one set of rules lacks, or takes from another column, describe the same disks.
     let had_sizes = before.sized_space().is_some();
     if had_sizes && after.sized_space().is_none() {
         after.sizes = &old.topology;
-    } else if !had_sizes || from.weight_source(&cluster) != to.weight_source(&cluster) {
+    } else if !had_sizes || old_cluster.weight_source != cluster.weight_source {
         before.sizes = cluster.unresized.as_ref().unwrap_or(&new.topology);
     }
     let [old_rules, new_rules] = comparison.rules().map(RulesInForce::to_rules);
@@ -121,10 +133,15 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
         space: after.room_since(Some(before)),
         comparison,
         review,
-        findings: Assessment::of_plan("compare", review, &mapping, to).findings(),
-        destroyed: Destroyed::all(comparison, (&mapping, &new.topology)),
-        risk: Risks::new((&mapping, &old.topology), planned),
-        from: Side { rule_args: &from, rules: old_rules, cluster: &old.topology, listed: &cluster },
+        findings: Assessment::of_plan("compare", review, mapping, to).findings(),
+        destroyed: Destroyed::all(comparison, (mapping, &new.topology)),
+        risk: Risks::new((mapping, &old.topology), planned),
+        from: Side {
+            rule_args: &from,
+            rules: old_rules,
+            cluster: &old.topology,
+            listed: &old_cluster,
+        },
         to: Side { rule_args: to, rules: new_rules, cluster: &new.topology, listed: &cluster },
     };
     let mut report = compared.report(from_file).warnings(&warnings).notes(cluster.notes.clone());
@@ -159,8 +176,7 @@ impl Side<'_> {
     /// The rules and the weights in words.
     fn lines(self) -> Vec<String> {
         let mut lines = rules_lines(self.rules, self.cluster, self.rule_args);
-        if let Some(weights) = weights_text(self.cluster, self.rule_args.weight_source(self.listed))
-        {
+        if let Some(weights) = weights_text(self.cluster, self.listed.weight_source.as_deref()) {
             lines.push(format!("weights {weights}"));
         }
         lines
@@ -173,11 +189,11 @@ impl Side<'_> {
             if rules.is_cluster_level() { "cluster".into() } else { rules.get_level().to_string() };
         let caps = caps_text(rules, cluster.at_most());
         let caps = if caps.is_empty() { "none".to_owned() } else { caps };
-        let has_weights =
-            !rule_args.merged.weight.is_empty() || rule_args.merged.weight_from.is_some();
+        let RulesFile { size, weight, weight_from, .. } = &rule_args.merged;
+        let has_weights = !size.is_empty() || !weight.is_empty() || weight_from.is_some();
         let max_load = max_load_text(cluster).unwrap_or("none".to_owned());
         let weights =
-            weights_text(cluster, rule_args.weight_source(listed)).unwrap_or("equal".to_owned());
+            weights_text(cluster, listed.weight_source.as_deref()).unwrap_or("equal".to_owned());
         let degradation = rules.get_degradation().to_string();
         let setting = |name, is_given, value| Setting { name, is_given, value };
         [

@@ -10,14 +10,14 @@ use meta0::parts::LoadLevel;
 use meta0::parts::{Naming, ServiceIndex};
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
 use meta0::review::{self, Setting, Wish};
-use meta0::{CheckOptions, DeadBases, Level, PrefixMapping, Topology};
+use meta0::{CheckOptions, DeadBases, Level, PrefixMapping, Rules, Topology};
 use serde::Serialize;
 
 use crate::args::Cluster;
 use crate::args::{
-    ConfirmArgs, InputArgs, PageArgs, ReportArgs, RuleArgs, at_least, name, order, require_level,
+    InputArgs, PageArgs, ReportArgs, RuleArgs, at_least, name, order, require_level,
 };
-use crate::cluster::topology::{domain_level, with_changed};
+use crate::cluster::topology::{domain_level, restricted, with_changed};
 use crate::failure::Failure;
 use crate::failure::advice::Wording;
 use crate::input::Placement;
@@ -139,16 +139,16 @@ impl Outage<'_> {
 pub(crate) fn run(mut args: LoseArgs) -> Result<Verdict, Failure> {
     args.input.open()?;
     reject_overwrites(&args.input.inputs(), &args.page.outputs())?;
-    let unreachable = args.input.add_unreachable()?;
-    let (mut list, setup) = args.input.setup_for_question()?;
-    let Setup { topology, mapping, .. } = &setup;
+    let (list, mut setup) = args.input.setup()?;
+    let unreachable = args.input.add_unreachable(&mut setup);
+    let mut list = args.input.for_question(list, &setup)?;
     list.warnings.extend(unreachable);
 
-    let restricted = args.input.rules.restrict(topology, Some(mapping))?;
-    let placement = (mapping, &restricted);
+    let placement = (&setup.mapping, &restricted(&setup)?);
+    let rules = setup.options.get_rules();
     match args.any {
-        Some(count) => args.lose_any(placement, &list, count),
-        None if args.temporary => args.restart(placement, &list),
+        Some(count) => args.lose_any(placement, rules, &list, count),
+        None if args.temporary => args.restart(placement, rules, &list),
         None => args.lose(placement, &setup, &list),
     }
 }
@@ -168,6 +168,7 @@ impl LoseArgs {
     fn lose_any(
         &self,
         (mapping, topology): Placement<'_>,
+        rules: Rules,
         list: &Cluster,
         count: usize,
     ) -> Result<Verdict, Failure> {
@@ -179,7 +180,7 @@ impl LoseArgs {
         }
 
         // Only the picture of a page needs the check.
-        let options = CheckOptions::new(self.input.rules.rules_for(mapping)?);
+        let options = CheckOptions::new(rules);
         let check = self.page.is_requested().then(|| mapping.check(topology, &options));
         let losses =
             mapping.worst_losses(topology, &WorstOptions::new(level, count).harm(self.harm));
@@ -209,14 +210,14 @@ impl LoseArgs {
         let already_down = services.iter().filter(is_down).count();
         let before = &with_changed(topology, &services, |service| service.with_up(true));
         let after = &before.with_down(&services);
-        let loss = &self.loss((mapping, before), &services)?;
+        let loss = &self.loss((mapping, before), current.options.get_rules(), &services)?;
         let outage = Outage { loss, mapping, before, after, already_down };
 
         // The question is what a loss for good would cost, so dead bases need no confirmation.
         let dead =
             if confirm.dead == DeadBases::Refuse { DeadBases::Recreate } else { confirm.dead };
-        let confirm = ConfirmArgs { dead, ..*confirm };
-        let setup = rules.setup(current.topology.with_down(&services), mapping.clone(), confirm)?;
+        let mut setup = current.clone().with_answers(dead, confirm.missing);
+        setup.topology = setup.topology.with_down(&services);
         let mut repair = setup.review(&Wish::rebalance());
         let mut report =
             self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
@@ -262,12 +263,16 @@ impl LoseArgs {
     fn restart(
         &self,
         (mapping, topology): Placement<'_>,
+        rules: Rules,
         list: &Cluster,
     ) -> Result<Verdict, Failure> {
         let level = self.level(topology)?;
         let named = Naming { cluster: topology, mapping: None }.services(&self.what)?;
-        let loss =
-            if self.what.is_empty() { None } else { Some(self.loss((mapping, topology), &named)?) };
+        let loss = if self.what.is_empty() {
+            None
+        } else {
+            Some(self.loss((mapping, topology), rules, &named)?)
+        };
         let services = if self.what.is_empty() { topology.by_location() } else { &named };
         let restart = mapping.rolling_restart(topology, services, level);
 
@@ -365,9 +370,10 @@ impl LoseArgs {
     fn loss(
         &self,
         (mapping, topology): Placement<'_>,
+        rules: Rules,
         services: &[ServiceIndex],
     ) -> Result<Loss, Failure> {
-        let options = LossOptions::new(self.input.rules.rules_for(mapping)?).temporary();
+        let options = LossOptions::new(rules).temporary();
         mapping
             .lose(topology, services, &options.tolerance(self.input.rules.tolerance()))
             .map_err(|error| Failure::impossible("no repair is possible", &error))

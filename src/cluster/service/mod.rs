@@ -1,5 +1,7 @@
 //! Services: the meta1 servers that hold the bases.
 
+mod sizes;
+
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
 use std::sync::Arc;
@@ -9,7 +11,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
+use crate::cluster::size::Unit;
 use crate::util::{Shown, Uncompared, padded};
+
+pub(crate) use sizes::{WeightOrigin, scale_weights};
 
 /// A meta1 server: its address, location, score and state.
 ///
@@ -27,10 +32,10 @@ use crate::util::{Shown, Uncompared, padded};
 ///
 /// Drains and rules files can add three keys, which equality ignores: `listed_score` (the score
 /// before a drain), `unscaled_weight`, and `own_weight` (false if a replacement may change the
-/// weight). What only reports use is left out: slots, the unit of the weight, and that it was blank.
+/// weight). What only reviews and reports use is left out: slots, and the unit and origin of the weight.
 ///
-/// To read the lists of the conscience or of OpenIO's command line, use
-/// [`read_services`](crate::read_services).
+/// To read a list with sizes, or one of the conscience or of OpenIO's command line, use
+/// [`read_services`](crate::read_services). Serde alone reads no sizes.
 ///
 /// Clones share their strings, so cloning is cheap.
 ///
@@ -87,10 +92,9 @@ pub struct Service {
     unscaled_weight: Uncompared<Option<DecimalWeight>>,
     /// The unit of that number.
     #[serde(skip)]
-    weight_unit: Uncompared<Option<&'static str>>,
-    /// Whether the list has a place for the weight, and no value there.
+    weight_unit: Uncompared<Option<Unit>>,
     #[serde(skip)]
-    blank_in_list: Uncompared<bool>,
+    weight_origin: Uncompared<WeightOrigin>,
 }
 
 const fn default_score() -> i64 {
@@ -170,7 +174,7 @@ impl Service {
             own_weight: Uncompared(None),
             unscaled_weight: Uncompared(None),
             weight_unit: Uncompared(None),
-            blank_in_list: Uncompared(false),
+            weight_origin: Uncompared(WeightOrigin::Plain),
         }
     }
 
@@ -246,10 +250,11 @@ impl Service {
     /// for all services is the same as 1 for all. The domains of the level get equal loads,
     /// whatever the weights of their services.
     #[must_use]
-    pub const fn with_weight(mut self, weight: NonZeroU16) -> Self {
+    pub fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
         self.own_weight = Uncompared(None);
         self.unscaled_weight = Uncompared(None);
+        self.weight_origin = Uncompared(WeightOrigin::Plain);
         self
     }
 
@@ -264,26 +269,6 @@ impl Service {
     pub(crate) fn with_unscaled_weight(self, number: DecimalWeight) -> Self {
         let is_scaled = number.whole() != Some(self.weight.into());
         Self { unscaled_weight: Uncompared(is_scaled.then_some(number)), ..self }
-    }
-
-    pub(super) fn with_weight_unit(self, unit: &'static str) -> Self {
-        Self { weight_unit: Uncompared(Some(unit)), ..self }
-    }
-
-    pub(crate) const fn weight_unit(&self) -> Option<&'static str> {
-        self.weight_unit.0
-    }
-
-    pub(super) fn with_blank_weight(self, is_blank: bool) -> Self {
-        Self { blank_in_list: Uncompared(is_blank), ..self }
-    }
-
-    /// Whether the weight is 1 only because the list leaves it blank.
-    #[must_use]
-    pub fn has_blank_weight(&self) -> bool {
-        self.blank_in_list.0
-            && !self.has_own_weight()
-            && self.unscaled_weight().whole() == Some(NonZeroU64::MIN)
     }
 
     /// Sets the weight of another service as the default weight of this one.
