@@ -4,6 +4,7 @@ mod braces;
 mod databases;
 mod edited_rows;
 mod encodings;
+mod entrances;
 mod file_values;
 mod host_names;
 mod inventories;
