@@ -248,3 +248,26 @@ fn growth_beside_a_held_service_is_partly_done() {
     assert!(report.contains("  PARTLY\n"), "{report}");
     assert!(report.contains("\nnote: + h{3..6}.v: left: "), "{report}");
 }
+
+#[test]
+fn a_page_that_fails_leaves_no_plans() {
+    let (folder, path) = crate::program::folder_with("s", &crate::program::list("a b c d"));
+    let story = r#"{"services": "s", "rules": {"digits": 1}, "rounds": [{"drain": ["a:1"], "rebalance": true}]}"#;
+    fs::write(path.with_file_name("story"), story).unwrap();
+    let play = |page: &str, status| {
+        meta0(&format!("scenario story --plans plans --html {page}"))
+            .current_dir(&folder)
+            .assert()
+            .code(status);
+    };
+    let names = |dir: &str| crate::program::names_in(&folder.path().join(dir));
+
+    play("absent/page.html", 2);
+    assert_eq!(names(""), ["s", "story"]);
+    fs::create_dir(path.with_file_name("plans")).unwrap();
+    play("absent/page.html", 2);
+    assert_eq!(names("plans"), [""; 0]);
+    fs::remove_dir(path.with_file_name("plans")).unwrap();
+    play("plans/page.html", 0);
+    assert_eq!(names("plans"), ["page.html", "round-01-1.json"]);
+}

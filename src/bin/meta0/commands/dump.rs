@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::args::{FormatArgs, RuleArgs, order};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::output::write_folder;
+use crate::output::StagedFolder;
 use crate::report::{Report, Verdict};
 use crate::text::words::escaped;
 
@@ -56,7 +56,11 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
             files.push((name.to_owned(), text));
         }
     }
-    write_folder("dump", &args.dir, &files)?;
+    let mut folder = StagedFolder::new("dump", &args.dir)?;
+    for (name, text) in &files {
+        folder.add(name.clone(), text)?;
+    }
+    folder.place()?.keep();
 
     let dir = args.dir.to_string_lossy();
     let names = files.iter().map(|(name, _)| name.as_str()).collect();

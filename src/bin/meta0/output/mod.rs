@@ -5,6 +5,7 @@
 //! replaced, so they are written at once.
 
 mod conflicts;
+mod folder;
 
 use std::ffi::OsString;
 use std::fmt;
@@ -15,9 +16,12 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use meta0::Base;
+use serde::Serialize;
 use tempfile::{Builder, NamedTempFile};
 
 pub(crate) use self::conflicts::{Named, reject_overwrites, reject_shared_stdin};
+use self::folder::PlacedFolder;
+pub(crate) use self::folder::StagedFolder;
 use crate::failure::{Failure, Kind};
 use crate::system::signals::{interrupt, watch_interrupts};
 use crate::system::terminal;
@@ -66,6 +70,8 @@ struct Temporary {
 #[must_use = "only `commit` writes the files"]
 pub(crate) struct Staged<'a> {
     files: Vec<StagedFile<'a>>,
+    /// It is in its place already, since the files can be in it.
+    pub(crate) folder: Option<PlacedFolder>,
     /// The bases that lose their last replica. A mapping file can't express this.
     pub(crate) emptied: Vec<Base>,
     /// Lines about the files, for the report.
@@ -132,6 +138,9 @@ impl<'a> Staged<'a> {
             let Some(Temporary { file, path }) = staged.temporary else { continue };
             file.persist(&path).map_err(|error| cant_write(path.display(), &error.error))?;
             sync_name(&path);
+        }
+        if let Some(folder) = self.folder {
+            folder.keep();
         }
         Ok(())
     }
@@ -277,6 +286,23 @@ pub(crate) fn is_quiet() -> bool {
 
 /// Prints a text, even with `--quiet`.
 pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
+    print_to(to_stderr, |out| out.write_all(text.as_bytes()))
+}
+
+/// Prints an object as one line of JSON, without a copy in memory.
+pub(crate) fn print_json(object: &impl Serialize, to_stderr: bool) -> Result<(), Failure> {
+    print_to(to_stderr, |out| {
+        let mut out = BufWriter::with_capacity(64 << 10, out);
+        serde_json::to_writer(&mut out, object)?;
+        out.write_all(b"\n")?;
+        out.flush()
+    })
+}
+
+fn print_to(
+    to_stderr: bool,
+    content: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), Failure> {
     terminal::end_progress();
     let (name, mut out): (_, Box<dyn Write>) = if to_stderr {
         ("standard error", Box::new(anstream::stderr().lock()))
@@ -284,7 +310,7 @@ pub(crate) fn print_text(text: &str, to_stderr: bool) -> Result<(), Failure> {
         IS_STDOUT_USED.store(true, Ordering::Relaxed);
         ("standard output", Box::new(anstream::stdout().lock()))
     };
-    let result = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    let result = content(&mut out).and_then(|()| out.flush());
     match ignore_closed_pipe(result) {
         // The status has to tell what the command did, even if its reader is gone.
         Err(error) if !is_closed_terminal(&error, to_stderr) => Err(cant_write(name, &error)),
@@ -329,66 +355,4 @@ fn fail_if_interrupted() -> Result<(), Failure> {
         Some(signal) => Err(Failure::interrupted(signal, "interrupted: no file was written")),
         None => Ok(()),
     }
-}
-
-/// Writes files, given by their names and texts, to a folder that doesn't exist yet or is empty.
-/// They are written to a temporary folder first, and get their place at the end.
-pub(crate) fn write_folder(
-    option: &str,
-    dir: &Path,
-    files: &[(String, String)],
-) -> Result<(), Failure> {
-    let unwritable = |error| cant_write(dir.display(), &error);
-    reject_used(option, dir)?;
-
-    // An existing folder is filled and not replaced. So it keeps its owner and its mode, and it can
-    // be the working directory, a link or a mount point.
-    let exists = dir.is_dir();
-    let parent = if exists { dir } else { folder_of(dir) };
-    let builder = temporary_in(parent, 0o777).map_err(unwritable)?;
-    let temporary = builder.tempdir_in(parent).map_err(unwritable)?;
-    for (name, text) in files {
-        let mut file = File::create(temporary.path().join(name)).map_err(unwritable)?;
-        // A dump is the backup for a recovery, so it has to survive a crash of the machine.
-        file.write_all(text.as_bytes()).and_then(|()| sync(&file)).map_err(unwritable)?;
-    }
-
-    fail_if_interrupted()?;
-    if exists {
-        move_files(files, temporary.path(), dir).map_err(unwritable)?;
-    } else {
-        fs::rename(temporary.path(), dir).map_err(unwritable)?;
-        // The temporary folder has become `dir`, so there is nothing to delete.
-        let _ = temporary.keep();
-        sync_name(dir);
-    }
-    if let Some((name, _)) = files.first() {
-        sync_name(&dir.join(name));
-    }
-    Ok(())
-}
-
-/// Moves files to another folder. After an error, this folder has none of them.
-fn move_files(files: &[(String, String)], from: &Path, to: &Path) -> io::Result<()> {
-    for (moved, (name, _)) in files.iter().enumerate() {
-        if let Err(error) = fs::rename(from.join(name), to.join(name)) {
-            for (name, _) in &files[..moved] {
-                let _ = fs::remove_file(to.join(name));
-            }
-            return Err(error);
-        }
-    }
-    Ok(())
-}
-
-/// Fails if `dir` is a file, or a folder that is not empty.
-fn reject_used(option: &str, dir: &Path) -> Result<(), Failure> {
-    let is_empty = fs::read_dir(dir).map(|mut entries| entries.next().is_none());
-    let problem = match is_empty {
-        Ok(false) => "is not empty",
-        Err(_) if dir.exists() => "is not a readable folder",
-        Ok(true) | Err(_) => return Ok(()),
-    };
-    Err(Failure::new(format!("{} {problem}", dir.display()))
-        .hint(format!("give {option} a new or empty folder")))
 }

@@ -44,7 +44,7 @@ pub(crate) use self::worst::{Worst, losses_table, outlive_hint};
 use crate::args::{Format, PageArgs};
 use crate::failure::Failure;
 use crate::notes::plan::first_line_text;
-use crate::output::{SOURCE, Staged, is_quiet, print_text};
+use crate::output::{SOURCE, Staged, is_quiet, print_json, print_text};
 use crate::system::terminal::wrap;
 use crate::text::note::{Note, Role, Severity};
 use crate::text::selection::{Detail, Selection};
@@ -192,7 +192,7 @@ impl Report<'_> {
     }
 
     /// The report as one line of JSON. `keys` is an object with the keys of the command.
-    pub(crate) fn json(&self, keys: &impl Serialize) -> String {
+    pub(crate) fn json(&self, keys: &impl Serialize) -> impl Serialize {
         #[derive(Serialize)]
         struct Json<'a, T> {
             command: &'a str,
@@ -209,7 +209,7 @@ impl Report<'_> {
         let command = self.command;
         let verdict = self.verdict();
         let notes = self.earlier_notes.iter().chain(&self.notes).collect();
-        to_line(&Json { command, verdict, keys, input: SOURCE.get(), notes })
+        Json { command, verdict, keys, input: SOURCE.get(), notes }
     }
 
     /// Prints the report, with these `keys` if it is JSON. Returns the verdict.
@@ -224,7 +224,7 @@ impl Report<'_> {
             notes.retain(|note| self.is_printed_when_quiet(note));
             print_text(&wrap(Selection::new(&notes, self.detail).text(), true), true)?;
         } else if format == Format::Json {
-            print_text(&self.json(keys), to_stderr)?;
+            print_json(&self.json(keys), to_stderr)?;
         } else {
             let mut text = self.text();
             if let Some(source) = SOURCE.get() {
@@ -267,12 +267,22 @@ impl Report<'_> {
 
     /// Prints the report and writes its page, for a command that has no other files.
     pub(crate) fn publish(
-        mut self,
+        self,
         keys: &impl Serialize,
         format: Format,
         page: &PageArgs,
     ) -> Result<Verdict, Failure> {
-        let mut files = Staged::default();
+        self.publish_with(keys, format, page, Staged::default())
+    }
+
+    /// Prints the report, and writes its page together with other `files`.
+    pub(crate) fn publish_with<'b>(
+        mut self,
+        keys: &impl Serialize,
+        format: Format,
+        page: &'b PageArgs,
+        mut files: Staged<'b>,
+    ) -> Result<Verdict, Failure> {
         self.stage_page(page, &mut files)?;
         self.outcome.push(files.describe(""));
         self.print_and_commit(keys, format, files)

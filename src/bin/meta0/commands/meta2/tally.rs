@@ -19,7 +19,7 @@ use crate::input::containers::to_line;
 use crate::live::running::unflushed_notes;
 use crate::live::{Namespace, rounded};
 use crate::output::{is_quiet, print_text, print_with};
-use crate::report::{Report, Verdict};
+use crate::report::{self, Report, Verdict};
 use crate::system::signals::interrupt;
 use crate::text::note::Note;
 use crate::text::words::{agree, escaped, first_names, grouped, if_any, quoted_option};
@@ -330,7 +330,7 @@ impl<'a> Tally<'a> {
         let format = self.args.report.format;
         let mut spool = self.spool;
         if format == Format::Json && !is_quiet() {
-            let object = report.json(&json);
+            let object = report::to_line(&report.json(&json));
             print_with(|out| write_with_containers(out, &object, &mut spool))?;
         } else {
             // The lines of a dry run are on standard output, so its report goes to standard error.

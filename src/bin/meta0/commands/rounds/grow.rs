@@ -56,21 +56,15 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
     let PreparedScenario { scenario, rounds, .. } =
         Scenario::of_files(&file, &round_files, &cluster.topology, Some(setup.mapping.clone()))?;
     let mut scenario = scenario.dead(confirm.dead).missing(confirm.missing);
-    let mut played = play(&mut scenario, &rounds, &round_files)?;
+    let outputs = (&args.page, args.report);
+    let mut played = play(&mut scenario, (&rounds, &round_files), outputs, None)?;
 
     let end = (scenario.mapping(), scenario.topology());
     let sizes = cluster.unresized.as_ref().unwrap_or(&setup.topology);
     let check = setup.mapping.check(sizes, &CheckOptions::new(setup.options.get_rules()));
     let before = Snapshot::new("before", &check, (&setup.mapping, sizes));
     played.add_room(before, end);
-    played.report(
-        Source::Steps(&args.steps),
-        &warnings,
-        cluster.notes,
-        end,
-        &args.page,
-        args.report,
-    )
+    played.report(Source::Steps(&args.steps), &warnings, cluster.notes, end, outputs, None)
 }
 
 /// A round that rebalances the mapping as it is, and then a round for each step.

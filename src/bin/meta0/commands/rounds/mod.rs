@@ -1,25 +1,23 @@
-//! Plays the rounds of `meta0 grow` and `meta0 scenario`, and reports their results.
+//! The report about the rounds of `meta0 grow` and `meta0 scenario`.
 
 pub(super) mod grow;
+mod played;
 pub(super) mod scenario;
 
 use std::cmp::Reverse;
 
-use meta0::Level;
-use meta0::plans::Shortfall;
-use meta0::questions::{Outcome, Round, RoundFile, Scenario};
-use meta0::reports::UsableSpace;
+use meta0::CheckReport;
 use meta0::review::{Concern, Drawback};
-use serde::Serialize;
 
+use self::played::{PlayedRound, PlayedRounds, play};
 use crate::args::{PageArgs, ReportArgs};
 use crate::cluster::added::added_text;
-use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
 use crate::input::Placement;
 use crate::notes::plan::{first_line_text, plain_note};
+use crate::output::{Staged, StagedFolder};
 use crate::report::{
-    Cell, Fact, Miniature, Report, RoomChange, Section, Snapshot, Table, Verdict, room_figure,
+    Cell, Fact, Report, RoomChange, Section, Snapshot, Table, Verdict, room_figure,
 };
 use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
@@ -70,61 +68,7 @@ struct Warning<'a> {
     drawback: &'a Drawback,
 }
 
-/// Plays the rounds in turn. If the rules can't be satisfied in a round, that is an unexpected
-/// result, and the next round still follows.
-pub(crate) fn play(
-    scenario: &mut Scenario,
-    rounds: &[Round],
-    files: &[RoundFile],
-) -> Result<PlayedRounds, Failure> {
-    let levels = named_levels(scenario.topology()).collect();
-    let mut played = Vec::new();
-    for (place, (round, file)) in rounds.iter().zip(files).enumerate() {
-        let name = file.title(place);
-        let failed = |error| Failure::because(&name, &error);
-        let (outcome, refused) = scenario.play_or_skip_plans(round).map_err(failed)?;
-        let mut missed = Vec::new();
-        if let Some(error) = refused {
-            missed.push(format!("the rules can't be satisfied: {error}"));
-        }
-        missed.extend(file.expect.differences(&outcome));
-        played.push(PlayedRound { name, outcome, missed, space: None });
-    }
-    Ok(PlayedRounds { levels, rounds: played, room: None, where_to_buy: Vec::new() })
-}
-
-#[derive(Debug, Serialize)]
-pub(crate) struct PlayedRounds {
-    /// The levels that the locations have before the first round.
-    #[serde(skip)]
-    levels: Vec<Level>,
-    pub(crate) rounds: Vec<PlayedRound>,
-    #[serde(flatten)]
-    room: Option<RoomChange>,
-    #[serde(skip)]
-    where_to_buy: Vec<Note>,
-}
-
-#[derive(Debug, Serialize)]
-pub(crate) struct PlayedRound {
-    name: String,
-    #[serde(flatten)]
-    pub(crate) outcome: Outcome,
-    /// The differences from the expected result.
-    missed: Vec<String>,
-    #[serde(rename = "space_after", skip_serializing_if = "Option::is_none")]
-    space: Option<UsableSpace>,
-}
-
 impl PlayedRound {
-    /// What the last plan of the round leaves undone, if the mapping still has problems.
-    fn shortfall(&self) -> Option<&Shortfall> {
-        if self.outcome.report().is_clean() {
-            return None;
-        }
-        self.outcome.plans().last()?.shortfall()
-    }
-
     /// A note that names the round, and says a fact about it.
     fn note(&self, about: &'static str, fact: impl Into<String>) -> Note {
         // Alone, "now" would read as the state before any plan.
@@ -132,37 +76,29 @@ impl PlayedRound {
         Note::new(about, name).because(fact)
     }
 
-    /// The row of the table, with a column for each of these levels.
-    fn row(&self, levels: &[Level]) -> Vec<Cell> {
-        let Self { name, outcome, .. } = self;
-        let report = outcome.report();
+    /// The row of the table.
+    fn row(&self) -> Vec<Cell> {
         let mut row = vec![
-            Cell::new(name),
-            Cell::new(outcome.moves()),
-            Cell::optional(outcome.lower_bound()),
+            Cell::new(&self.name),
+            Cell::new(self.moves),
+            Cell::optional(self.lower_bound),
             Cell::optional(self.space.map(room_figure)),
-            Cell::positive(report.dead()).bad(),
-            Cell::positive(report.without_quorum()).bad(),
+            Cell::positive(self.dead).bad(),
+            Cell::positive(self.without_quorum).bad(),
         ];
-        for &level in levels {
-            row.push(match report.tolerated(level) {
-                Some(losses) => Cell::new(losses),
-                None => Cell::new("-").bad(),
-            });
+        for losses in &self.tolerated {
+            row.push(losses.map_or_else(|| Cell::new("-").bad(), Cell::new));
         }
-        row.push(Cell::new(Verdict::for_plan(outcome.verdict()).word));
+        row.push(Cell::new(Verdict::for_plan(self.verdict).word));
         row
     }
 }
 
 impl PlayedRounds {
-    /// Adds the room after each round, and the domains that limit it at the end, if the sizes are
-    /// known. `end` is the cluster after the last round, so it has all services that join.
-    pub(crate) fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
-        for round in &mut self.rounds {
-            round.space = Snapshot::new("", round.outcome.report(), end).sized_space();
-        }
-        let Some(check) = self.rounds.last().map(|last| last.outcome.report()) else { return };
+    /// Adds the change of the room, and the domains that limit it at the end, if the sizes are known. `end` is
+    /// the cluster after the last round.
+    fn add_room(&mut self, before: Snapshot<'_>, end: Placement<'_>) {
+        let Some(check) = &self.last_check else { return };
         self.room = Snapshot::new("", check, end).room_since(Some(before));
         if self.room.and_then(RoomChange::line).is_none() {
             return;
@@ -178,7 +114,7 @@ impl PlayedRounds {
     /// `NOT OK` unless all rounds ended as expected.
     fn verdict(&self) -> Verdict {
         let has_warning = !self.warnings().is_empty();
-        let is_clean = self.rounds.last().is_none_or(|last| last.outcome.report().is_clean());
+        let is_clean = self.last_check.as_ref().is_none_or(CheckReport::is_clean);
         if self.rounds.iter().any(|round| !round.missed.is_empty()) {
             Verdict::NOT_OK
         } else if has_warning || !is_clean {
@@ -188,15 +124,15 @@ impl PlayedRounds {
         }
     }
 
-    /// Prints the report, and writes its page. `end` is the cluster after the last round.
-    pub(crate) fn report(
+    /// Prints the report, and writes its page and `plans`. `end` is the cluster after the last round.
+    fn report(
         &self,
         source: Source<'_>,
         mistakes: &[Note],
         list_notes: Vec<Note>,
         end: Placement<'_>,
-        page: &PageArgs,
-        args: ReportArgs,
+        (page, args): (&PageArgs, ReportArgs),
+        plans: Option<StagedFolder>,
     ) -> Result<Verdict, Failure> {
         let (mapping, topology) = end;
         let warnings = self.warnings();
@@ -213,14 +149,15 @@ impl PlayedRounds {
         if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());
         }
-        let last_check = self.rounds.last().map(|last| last.outcome.report());
+        let last_check = self.last_check.as_ref();
         report.facts.extend(Fact::list("added", added_text(topology, last_check)));
-        report.sections.push(self.section(page));
-        report.cluster = self
-            .rounds
-            .last()
-            .map(|last| Snapshot::new("after the last round", last.outcome.report(), end).into());
-        report.publish(self, args.format, page)
+        report.sections.push(self.section());
+        report.cluster =
+            last_check.map(|check| Snapshot::new("after the last round", check, end).into());
+
+        let mut files = Staged::default();
+        files.folder = plans.map(StagedFolder::place).transpose()?;
+        report.publish_with(self, args.format, page, files)
     }
 
     /// The warnings of all rounds in their order, except that the worst comes first. Those about
@@ -228,7 +165,7 @@ impl PlayedRounds {
     fn warnings(&self) -> Vec<Warning<'_>> {
         let mut warnings = Vec::new();
         for (place, round) in self.rounds.iter().enumerate() {
-            let drawbacks = round.outcome.drawbacks().iter();
+            let drawbacks = round.drawbacks.iter();
             let of_plans = drawbacks.filter(|drawback| drawback.concern != Concern::Location);
             warnings.extend(of_plans.map(|drawback| Warning { place, drawback }));
         }
@@ -270,18 +207,17 @@ impl PlayedRounds {
 
     /// The size of all rounds, and the state after them.
     fn end_line(&self) -> String {
-        let moves: usize = self.rounds.iter().map(|round| round.outcome.moves()).sum();
+        let moves: usize = self.rounds.iter().map(|round| round.moves).sum();
         let size = format!("{} and {}", plural(self.rounds.len(), "round"), plural(moves, "move"));
-        match self.rounds.last() {
-            Some(last) => format!("after {size}, {}", self.end_text(last)),
+        match &self.last_check {
+            Some(state) => format!("after {size}, {}", self.end_text(state)),
             None => format!("after {size}"),
         }
     }
 
-    /// What is most wrong after the `last` round.
-    fn end_text(&self, last: &PlayedRound) -> String {
+    /// What is most wrong in the `state` after the last round.
+    fn end_text(&self, state: &CheckReport) -> String {
         let unexpected = self.rounds.iter().filter(|round| !round.missed.is_empty()).count();
-        let state = last.outcome.report();
         if unexpected > 0 {
             format!("{} ended unexpectedly", plural(unexpected, "round"))
         } else if state.without_quorum() > 0 {
@@ -309,7 +245,7 @@ impl PlayedRounds {
             notes.push(if has_hint { note.hint(source.hint(place)) } else { note });
         }
         for round in &self.rounds {
-            notes.extend(round.shortfall().map(|left| round.note("unfinished", left.to_string())));
+            notes.extend(round.shortfall.as_ref().map(|left| round.note("unfinished", left)));
         }
         notes
     }
@@ -321,7 +257,7 @@ impl PlayedRounds {
         titles.extend(levels.iter().map(String::as_str));
         // The column of the verdict has no title.
         titles.push("");
-        Table::new(titles).rows(self.rounds.iter().map(|round| round.row(&self.levels)))
+        Table::new(titles).rows(self.rounds.iter().map(PlayedRound::row))
     }
 
     fn text(&self) -> String {
@@ -342,22 +278,23 @@ impl PlayedRounds {
         )
     }
 
-    fn section(&self, page: &PageArgs) -> Section {
+    fn section(&self) -> Section {
         let explanation = "Each picture shows the cluster after a round. The colours are explained \
             below. A complete plan has at least as many moves as the column minimum shows. The \
             columns from sites to volumes show how many can fail after the round without stopping \
             a base.";
         // Only the table of the page has this column.
         let mut table = self.table();
-        let outside_band = self.rounds.iter().map(|round| round.outcome.report().outside_band());
+        let outside_band = self.rounds.iter().map(|round| round.outside_band);
         table.push_column(">replicas outside bands", outside_band.map(Cell::optional));
 
         let mut section =
             Section::new("Rounds", explanation).table("Rounds", table).text(self.text());
-        for PlayedRound { name, outcome, .. } in self.rounds.iter().filter(|_| page.is_requested())
-        {
-            let caption = format!("{name}: {}", plural(outcome.moves(), "move"));
-            section = section.figure(Some(caption), &Miniature::new(outcome.report()));
+        for PlayedRound { name, moves, picture, .. } in &self.rounds {
+            if let Some(picture) = picture {
+                section =
+                    section.figure(Some(format!("{name}: {}", plural(*moves, "move"))), picture);
+            }
         }
         section
     }

@@ -13,10 +13,10 @@ use crate::args::{
     ConfirmArgs, Hidden, PageArgs, ReportArgs, RuleArgs, ServicesArgs, order, reject,
 };
 use crate::cluster::warnings::{location_notes, location_warnings};
-use crate::commands::rounds::{PlayedRounds, Source, play};
+use crate::commands::rounds::{Source, play};
 use crate::failure::Failure;
 use crate::input::{FileKind, Input};
-use crate::output::{reject_overwrites, write_folder};
+use crate::output::{StagedFolder, reject_overwrites};
 use crate::report::{Snapshot, Verdict};
 use crate::text::note::Note;
 
@@ -83,7 +83,9 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
 
     let first = prepared.scenario.dead(args.confirm.dead).missing(args.confirm.missing);
     let mut scenario = first.clone();
-    let mut played = play(&mut scenario, &prepared.rounds, &files)?;
+    let outputs = (&args.page, args.report);
+    let mut plans = args.plans.as_ref().map(|dir| StagedFolder::new("--plans", dir)).transpose()?;
+    let mut played = play(&mut scenario, (&prepared.rounds, &files), outputs, plans.as_mut())?;
     let first_check = first.mapping().check(first.topology(), &CheckOptions::new(first.rules()));
     let end = (scenario.mapping(), scenario.topology());
     played.add_room(Snapshot::new("", &first_check, (first.mapping(), first.topology())), end);
@@ -94,10 +96,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     warnings.extend(location_notes(&slips, scenario.topology()));
     warnings.extend(rules.obsolete_note(&prepared.setup));
-    if let Some(dir) = &args.plans {
-        write_folder("--plans", dir, &plan_files(&played))?;
-    }
-    played.report(Source::File, &warnings, listed.notes, end, &args.page, args.report)
+    played.report(Source::File, &warnings, listed.notes, end, outputs, plans)
 }
 
 impl ScenarioArgs {
@@ -120,17 +119,6 @@ fn has_unused_rules(rules: &RuleArgs) -> bool {
     let mut unused = rules.typed.clone();
     unused.location_from_address = None;
     rules.file.is_some() || unused != RulesFile::default()
-}
-
-/// The plans of each round with the names of their files, such as `round-01-1.json`.
-fn plan_files(played: &PlayedRounds) -> Vec<(String, String)> {
-    let mut files = Vec::new();
-    for (round, round_number) in played.rounds.iter().zip(1..) {
-        for (plan, plan_number) in round.outcome.plans().iter().zip(1..) {
-            files.push((format!("round-{round_number:02}-{plan_number}.json"), plan.to_json()));
-        }
-    }
-    files
 }
 
 /// The content of a scenario file.
