@@ -33,6 +33,7 @@ use crate::util::WordError;
 /// Any error of this library.
 ///
 /// All other errors convert into it, so a function that returns it can use `?` on all operations.
+/// A function that also calls other crates needs `Box<dyn Error>` instead.
 ///
 /// Prints as the error that it contains. `Debug` adds its sources on the same line, so that a `main`
 /// that returns this type ends with the whole message.

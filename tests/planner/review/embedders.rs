@@ -308,3 +308,16 @@ fn a_stored_plan_and_a_scenario_warn_of_two_spellings() {
     let mut scenario = Scenario::new(cluster, mapping, Rules::default());
     assert_eq!(scenario.play(&Round::new().rebalance()).unwrap().verdict(), Verdict::OkBut);
 }
+
+#[test]
+fn no_concern_stops_a_step_that_is_documented_not_to() {
+    let source = include_str!("../../../src/review/concern.rs");
+    let variants = source.split("/// Never stops a step.").skip(1);
+    let harmless = variants.map(|rest| rest.split(',').next().unwrap().trim()).collect_vec();
+    assert!(harmless.contains(&"Load"), "{harmless:?}");
+    for_all_outcomes(|_, outcome| {
+        for warning in outcome.iter().flat_map(|review| review.warnings()) {
+            assert!(!harmless.contains(&&*format!("{:?}", warning.concern)), "{warning}");
+        }
+    });
+}
