@@ -1,15 +1,21 @@
 //! Plans which meta1 services of an OpenIO SDS namespace hold each base, with the fewest moves. A
 //! base is a meta1 database, which records where containers are.
 //!
-//! # Example
+#![cfg_attr(feature = "review", doc = include_str!("guide/front_page.md"))]
+//!
+//! # The four operations
+//!
+//! They need no feature, and plan for any valid input, without the guards of a review.
 //!
 //! ```
+//! use std::error::Error;
+//!
 //! use meta0::{
-//!     AnyError, BootstrapOptions, CheckOptions, DecommissionOptions, Digits, PrefixMapping,
+//!     BootstrapOptions, CheckOptions, DecommissionOptions, Digits, PrefixMapping,
 //!     RebalanceOptions, Rules, Service, Topology, generate_prefixes,
 //! };
 //!
-//! fn main() -> Result<(), AnyError> {
+//! fn main() -> Result<(), Box<dyn Error>> {
 //!     // Four hex digits name 65,536 bases, from 0000 to FFFF.
 //!     let digits = Digits::MAX;
 //!     assert_eq!(generate_prefixes(digits).len(), 65_536);
@@ -40,7 +46,7 @@
 //! }
 //!
 //! /// A cluster with four hosts in each rack.
-//! fn racks(count: u8) -> Result<Topology, AnyError> {
+//! fn racks(count: u8) -> Result<Topology, Box<dyn Error>> {
 //!     let mut services = Vec::new();
 //!     for rack in 1..=count {
 //!         for host in 1..=4 {
@@ -52,19 +58,8 @@
 //! }
 //! ```
 //!
-//! # Where to begin
-//!
-//! 1. Describe the cluster. A [`Topology`] has the [`Service`]s, each with its [`Location`].
-//!    [`read_services`] reads the lists of OpenIO.
-//! 2. Set the [`Rules`]: the number of replicas of a base, and the distance between them.
-//! 3. Create a [`PrefixMapping`], or read one. It has the services of each [`Base`], and its page
-//!    begins with the four operations: bootstrap, rebalance, decommission and check.
-//! 4. The operations plan for any valid input. For a real cluster, ask for a [`review`]: the plan
-//!    of the command line, with the [mistakes](review::Mistake) of the input, a verdict and advice.
-//!    [`approved_plan`](review::Review::approved_plan) says whether a program may carry it out.
-//! 5. Carry the plan out with [`run`]. Don't upload the new mapping: that copies no data.
-//!
-//! The modules have what other tasks need. The [`guide`] has a short program for each.
+//! A dump doesn't state its digits. Read it with the `ns.meta1_digits` of its namespace, or with [`Digits::MAX`] and then
+//! [`with_fewest_digits`](PrefixMapping::with_fewest_digits).
 //!
 //! # What you can rely on
 //!
@@ -77,23 +72,22 @@
 //! the same bytes on any machine.
 //!
 //! Each operation has its own error type, whose fields hold the names and numbers of the message.
-//! [`AnyError`] can hold all of them. `Debug` shortens long lists, as in mappings and plans.
+//! [`AnyError`] can hold all of them, and `Box<dyn Error>` also those of other crates.
+//! `Debug` shortens long lists, as in mappings and plans.
 //!
 //! # Features
 //!
 //! | feature | adds |
 //! |---|---|
 //! | none | [`PrefixMapping`] with its four operations, plans and proofs |
-//! | `review`, on by default | the modules [`files`], [`review`] and [`questions`], and their methods of mappings and plans |
-//! | `run` | the modules [`proxy`], [`run`] and [`meta2`], and [`Plan::steps`] |
+//! | `review`, on by default | the modules `files`, `review`, `questions` and `guide`, and their methods of mappings and plans |
+//! | `run` | the modules `proxy`, `run` and `meta2`, which carry plans out, and `Plan::steps` |
 //! | `cli` | both, and the program `meta0` |
 //! | `tls` | `https://` for the program |
 //!
 //! `serde` is always on, since the file formats are part of the library.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
-// The pages of one layer link to those of the others.
-#![cfg_attr(not(all(feature = "review", feature = "run")), allow(rustdoc::broken_intra_doc_links))]
 
 // The order of the modules is that of the methods on the page of `PrefixMapping`. Blank lines keep
 // rustfmt from sorting them.
@@ -158,18 +152,39 @@ pub mod meta2 {
     };
 }
 
-pub mod parts {
-    //! The lesser parts of mappings and clusters: indices, iterators, fractions, prefixes and
-    //! names, the words for them, and the errors of invalid values.
+pub mod input {
+    //! What users write: lists of services, sizes, names, the limits on them, and their errors.
+    //!
+    //! Begin with [`read_services`](crate::read_services).
 
     pub use crate::cluster::{
-        DecimalWeight, DecimalWeightError, InputError, ListOptions, LoadLevel, LocationError,
-        PREFIXES, PrefixError, Ratio, RatioError, RuleKey, RulesError, ServiceIndex, ServiceList,
-        ServiceListError, Size, ToleranceError, TopologyError, Unit, count_prefixes,
-        generate_short_prefixes, prefix_siblings, prefix_to_base, service_label,
+        DecimalWeight, DecimalWeightError, InputError, ListOptions, Placeholder, RuleKey,
+        ServiceList, ServiceListError, Size, Unit,
     };
-    pub use crate::mapping::{AssignError, JsonError, Naming, Rows, ServicesOf, SyntaxError};
-    pub use crate::util::{Limit, WordError, grouped, plural};
+    pub use crate::mapping::Naming;
+    pub use crate::util::{Limit, WordError};
+}
+
+pub mod parts {
+    //! What the methods of mappings, topologies and their parts return: indices, iterators and errors.
+
+    pub use crate::cluster::{LocationError, PrefixError, ServiceIndex, TopologyError};
+    pub use crate::mapping::{AssignError, JsonError, Rows, ServicesOf, SyntaxError};
+}
+
+pub mod prefixes {
+    //! The functions of OpenIO for prefixes, beside [`generate_prefixes`](crate::generate_prefixes).
+
+    pub use crate::cluster::{
+        PREFIXES, count_prefixes, generate_short_prefixes, prefix_siblings, prefix_to_base,
+    };
+}
+
+pub mod rules {
+    //! More about [`Rules`](crate::Rules) and their [`Tolerance`](crate::Tolerance): the level of equal loads,
+    //! and the errors.
+
+    pub use crate::cluster::{LoadLevel, RulesError, ToleranceError};
 }
 
 pub mod plans {
@@ -189,6 +204,7 @@ pub mod reports {
         Breach, BreachKind, BrokenRule, CheckSummary, DomainLoad, HighestLoad, OverCap,
         ServiceLoad, Spread, UsableSpace,
     };
+    pub use crate::cluster::{Ratio, RatioError, service_label};
     pub use crate::placement::{Addition, Band, FullDomain, Remedy, Shares, Unsatisfiable};
 }
 

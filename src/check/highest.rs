@@ -16,7 +16,7 @@ const EQUAL: u64 = 95;
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::Ratio;
+/// use meta0::reports::Ratio;
 /// use meta0::{BootstrapOptions, CheckOptions, Level, PrefixMapping, Rules, Service, Topology};
 ///
 /// let service = |name: &str| Service::new(name, format!("{}.r.{name}.d", &name[..1]).parse().unwrap());

@@ -32,12 +32,12 @@ const MAX_ROUNDED_WEIGHT: u128 = 1000;
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::{DecimalWeight};
+/// use meta0::input::DecimalWeight;
 ///
 /// let disks = ["3.63869".parse()?, "3.63869".parse()?, "7.27738".parse()?];
 /// assert!(DecimalWeight::scale(&disks).iter().map(|weight| weight.get()).eq([1, 1, 2]));
 /// assert_eq!("100.0".parse::<DecimalWeight>()?.to_string(), "100");
-/// # Ok::<(), meta0::parts::DecimalWeightError>(())
+/// # Ok::<(), meta0::input::DecimalWeightError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DecimalWeight(u128);

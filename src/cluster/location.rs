@@ -216,7 +216,7 @@ impl Location {
     }
 
     /// The rack for a cluster that has sites but no racks, as in `paris.all.host1.disk1`. Reviews
-    /// don't mention such a rack, and [names](crate::parts::Naming) can leave it out.
+    /// don't mention such a rack, and [names](crate::input::Naming) can leave it out.
     pub const ONLY_RACK: &'static str = "all";
 
     /// Makes a location from an address: its host part is the host, and its port is the volume.

@@ -4,6 +4,7 @@ mod decimal_weight;
 mod input_error;
 mod location;
 mod pattern;
+mod placeholder;
 mod prefix;
 mod ratio;
 mod rules;
@@ -17,6 +18,7 @@ pub(crate) mod topology;
 pub use decimal_weight::{DecimalWeight, DecimalWeightError};
 pub use input_error::{InputError, RuleKey};
 pub use location::{Level, Location, LocationError, MinDist};
+pub use placeholder::Placeholder;
 pub use prefix::{
     Base, Digits, PREFIXES, Prefix, PrefixError, count_prefixes, generate_prefixes,
     generate_short_prefixes, prefix_siblings, prefix_to_base,

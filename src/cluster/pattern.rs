@@ -18,7 +18,7 @@ impl Location {
     ///
     /// ```
     /// assert_eq!(meta0::Location::expand("par1.r09.h{1..4}.d{1,2}")?.len(), 8);
-    /// # Ok::<(), meta0::parts::InputError>(())
+    /// # Ok::<(), meta0::input::InputError>(())
     /// ```
     pub fn expand(pattern: &str) -> Result<Vec<Self>, InputError> {
         let parts = of_locations(pattern)?;

@@ -310,9 +310,9 @@ pub const fn prefix_to_base(prefix: Prefix, digits: Digits) -> Base {
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::{count_prefixes, generate_short_prefixes};
+/// use meta0::prefixes::{count_prefixes, generate_short_prefixes};
 /// use meta0::generate_prefixes;
-/// use meta0::parts::{prefix_siblings, prefix_to_base};
+/// use meta0::prefixes::{prefix_siblings, prefix_to_base};
 ///
 /// let prefix = "BEEF".parse()?;
 /// let digits = "3".parse()?;

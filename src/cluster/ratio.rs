@@ -18,7 +18,7 @@ use crate::util::padded;
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::Ratio;
+/// use meta0::reports::Ratio;
 ///
 /// let share = Ratio::new(7, 2);
 /// assert_eq!((share.floor(), share.ceil()), (3, 4));

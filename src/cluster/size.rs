@@ -16,7 +16,7 @@ use crate::util::{Scalar, padded};
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::{Size, Unit};
+/// use meta0::input::{Size, Unit};
 ///
 /// let size: Size = "960GB".parse()?;
 /// assert_eq!(size.to_string(), "960 GB");

@@ -20,7 +20,7 @@ use crate::cluster::ratio::{Ratio, whole};
 /// assert_eq!(tolerance, "0.05".parse()?);
 /// assert_eq!(tolerance, Tolerance::new(1, 20)?);
 /// assert_eq!(tolerance.to_string(), "1/20");
-/// # Ok::<(), meta0::parts::ToleranceError>(())
+/// # Ok::<(), meta0::rules::ToleranceError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]

@@ -4,7 +4,7 @@
 //!
 //! [`RulesFile::setup`] turns rules, a cluster and a mapping into a [`Setup`], which is the input of a
 //! plan. [`RulesFile::apply`] does so for JSON. Only the program splits CSV and tables into cells: give
-//! these to [`ServiceList::from_rows`](crate::parts::ServiceList::from_rows).
+//! these to [`ServiceList::from_rows`](crate::input::ServiceList::from_rows).
 
 mod holds;
 mod rules_file;

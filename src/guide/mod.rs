@@ -1,4 +1,5 @@
-//! A guide for programs that use this library. Its examples are tests.
+//! A guide for programs that use this library. Its examples are tests. All chapters but the first can use
+//! the default feature `review`.
 //!
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
 //! - [`guards`]: write a planning service that has the answers of the command line.
@@ -7,8 +8,8 @@
 //! - [`strategy`]: choose the new service of each freed replica yourself.
 //! - [`keeping`]: store a plan in a file, verify it elsewhere, continue after an interruption, or
 //!   go back.
-//! - [`carrying_out`]: carry out a plan with any HTTP client, and go back.
-//! - [`containers`]: move all containers off a meta2 service.
+//! - `carrying_out`: carry out a plan with any HTTP client, and go back. Needs the feature `run`.
+//! - `containers`: move all containers off a meta2 service. Needs the feature `run`.
 //! - [`dashboard`]: show all results as JSON.
 //! - [`proof`]: check the proof of a plan yourself.
 //! - [`costs`]: look up the time and memory of each method.

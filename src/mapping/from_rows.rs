@@ -44,7 +44,7 @@ impl PrefixMapping {
     /// The bases can be in any order. Those that are absent or have no names are missing. A
     /// base can be repeated with the same services, as `meta0_list` does for each of its prefixes.
     ///
-    /// See also the [guide](crate::guide::in_memory).
+    /// See also the guide (`guide::in_memory`).
     ///
     /// # Errors
     ///

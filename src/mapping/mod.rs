@@ -57,15 +57,15 @@ pub(crate) use rows::{NameLoads, by_width, distinct, map_row, with_rows};
 /// | plan to empty services, and move nothing else | [`decommission`](Self::decommission), then [`apply`](Self::apply) |
 /// | find broken rules and uneven loads | [`check`](Self::check) |
 /// | read and write the format of meta0 | [`from_json`](Self::from_json), [`to_json`](Self::to_json) |
-/// | read it with serde, which needs the digits | [`with_digits`](crate::files::with_digits), or [a map and `from_rows`](#impl-Serialize-for-PrefixMapping) |
+/// | read it with serde, which needs the digits | `files::with_digits`, or [a map and `from_rows`](#impl-Serialize-for-PrefixMapping) |
 ///
 /// These operations plan for any valid input, even if the plan makes the cluster less safe. Before
-/// you carry a plan out, get it from a [review](crate::review), which warns of this.
+/// you carry a plan out, get it from a review (the feature `review`), which warns of this.
 ///
 /// Other methods [build and edit](#build-and-edit) a mapping,
 /// [look up](#look-up-bases-and-services) its bases, [replace](#replace-services) services,
 /// [compare](#apply-and-diff) mappings, and answer [what-ifs](#what-ifs). The guide lists their
-/// [time and memory](crate::guide::costs).
+/// time and memory (`guide::costs`).
 ///
 /// A mapping names services by address or by service ID, and has no link to a topology. Two
 /// mappings are equal if they have the same digits and each base has the same services.

@@ -35,7 +35,7 @@ const MAX_SUGGESTIONS: usize = 3;
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::{InputError, Naming};
+/// use meta0::input::{InputError, Naming};
 /// use meta0::{AnyError, Service, Topology};
 ///
 /// let cluster = &Topology::new([Service::new("10.0.0.1:6001", "paris.r01.h1.d1".parse()?)])?;

@@ -67,7 +67,7 @@ impl PrefixMapping {
     /// `choose` gets each [`Freed`] replica, in ascending order of bases, and returns an index into
     /// [`Freed::candidates`]. The [`Strategy`] of the options has no effect.
     ///
-    /// See also the [guide](crate::guide::strategy).
+    /// See also the guide (`guide::strategy`).
     ///
     /// # Errors
     ///

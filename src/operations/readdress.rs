@@ -11,7 +11,7 @@ use crate::util::{Limit, Shown};
 impl PrefixMapping {
     /// Plans to give services new addresses, from pairs of an old and a new address.
     ///
-    /// The services already have their data, so the [steps](Plan::steps) of the plan copy nothing.
+    /// The services already have their data, so the steps (`Plan::steps`) of the plan copy nothing.
     ///
     /// # Errors
     ///

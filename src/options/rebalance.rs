@@ -28,7 +28,7 @@ use crate::util::{Brief, Uncompared, debug_struct};
 /// With serde, the options are an object with a key for each setter: `rules`, `tolerance`, `drain`,
 /// `hold`, `hold_bases`, `max_moves`, `max_moves_per_base`, `dead` and `missing`. Absent keys have their defaults, and
 /// unknown keys are an error. Bases have their short names, such as `"0A"` for a base of 2 digits.
-/// The options of a [`Setup`](crate::files::Setup) can also have the key `immovable_bases`: the held
+/// The options of a `Setup` can also have the key `immovable_bases`: the held
 /// bases that the caller hasn't asked to hold.
 ///
 /// # Examples

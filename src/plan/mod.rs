@@ -79,7 +79,7 @@ pub(crate) use settings::Settings;
 /// | What does it change? | [`changes`](Plan::changes), [`waves`](Plan::waves), [`moves`](Plan::moves), [`removals`](Plan::removals) |
 /// | What is it for, and what does it leave undone? | [`goal`](Plan::goal), [`drained`](Plan::drained), [`held`](Plan::held), [`shortfall`](Plan::shortfall), [`starting_empty`](Plan::starting_empty) |
 /// | Why is no plan smaller? | [`lower_bound`](Plan::lower_bound), [`certificate`](Plan::certificate), [`verify`](Plan::verify) |
-/// | How is it carried out? | [`Run`](crate::run::Run), [`partial`](Plan::partial), [`steps`](Plan::steps), [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
+/// | How is it carried out? | `Run`, [`partial`](Plan::partial), `steps`, [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`split_at`](Plan::split_at) |
 #[derive(Clone, Eq)]

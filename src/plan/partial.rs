@@ -17,7 +17,7 @@ use crate::util::{Brief, BriefText, debug_struct};
 /// replica of a base. [`unsaid`](Partial::unsaid) lists these bases.
 ///
 /// **An upload copies no data.** A service that it adds to a base starts without the file of this base,
-/// and writes can be lost. To change a namespace that is in use, carry the plan out with [`run`](crate::run).
+/// and writes can be lost. To change a namespace that is in use, carry the plan out with the module `run`.
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct Partial {
     json: Option<String>,
@@ -58,7 +58,7 @@ impl Plan {
     /// Returns the object that writes the plan to meta0: the changed bases with their new services.
     ///
     /// **An upload copies no data.** A service that it adds to a base starts without the file of this base,
-    /// and writes can be lost. To change a namespace that is in use, carry the plan out with [`run`](crate::run).
+    /// and writes can be lost. To change a namespace that is in use, carry the plan out with the module `run`.
     ///
     /// # Errors
     ///

@@ -9,7 +9,7 @@ impl Plan {
     ///
     /// Their old copies are kept, and have the data. So [`Plan::undo_on`] leaves these bases out.
     /// To use the old copies again when their services are back, take the plan back with
-    /// [`RunOptions::back`](crate::run::RunOptions::back).
+    /// `RunOptions::back`.
     ///
     /// A rebalance, a decommission and [`Plan::rest_on`] find these bases. For other plans,
     /// [`Plan::starting_on`] does. If their services are back before the plan begins, use

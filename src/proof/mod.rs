@@ -1,7 +1,7 @@
 //! The goal of a plan, and the certificate that no plan reaches it with fewer moves.
 //!
 //! [`Plan::verify`](crate::Plan::verify) checks a plan against both. To do this yourself, see the
-//! [guide](crate::guide::proof).
+//! guide (`guide::proof`).
 
 mod certificate;
 mod goal;

@@ -91,7 +91,7 @@ impl Setup {
     /// example.
     ///
     /// This takes one plan and a few checks, and a few more plans for each drawback with advice.
-    /// The plan has the name of the namespace, so a [`Run`](crate::run::Run) refuses it for any
+    /// The plan has the name of the namespace, so a `Run` refuses it for any
     /// other.
     ///
     /// # Errors

@@ -23,6 +23,9 @@ pub enum Slip {
     NoVolume(Location),
     /// Some locations lack this level, and others have it.
     NoLevel(Level),
+    /// Domains of this level have a [placeholder](crate::input::Placeholder) as their name. The drawback
+    /// names them.
+    Placeholder(Level),
     /// A site with one host has almost the name of a large site.
     MisspelledSite {
         /// The site with one host.

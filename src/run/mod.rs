@@ -3,7 +3,7 @@
 //! Needs the feature `run`.
 //!
 //! A [`Run`] says which requests to send, and takes their answers. The
-//! [guide](crate::guide::carrying_out) has a complete program.
+//! guide (`guide::carrying_out`) has a complete program.
 
 mod bases;
 pub(crate) mod containers;

@@ -171,7 +171,7 @@ impl RunOptions {
 
     /// Tells the run the site of each service. If no service that is up leaves a base, its file then
     /// comes from the site of the receiver if possible. In a cluster with one site, the same holds for
-    /// its racks. In a changed mapping, the run also keeps the [caps](crate::files::RulesFile::cap) of
+    /// its racks. In a changed mapping, the run also keeps the caps (`files::RulesFile::cap`) of
     /// `topology`. Without this option, it checks no cap of a rack or site.
     #[must_use]
     pub fn sites(self, topology: Topology) -> Self {

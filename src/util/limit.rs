@@ -7,7 +7,7 @@ use super::{LIMIT, grouped};
 /// # Examples
 ///
 /// ```
-/// use meta0::parts::Limit;
+/// use meta0::input::Limit;
 ///
 /// assert_eq!(Limit::Replicas.check(32), Ok(()));
 /// assert_eq!(Limit::Replicas.check(33), Err(Limit::Replicas));

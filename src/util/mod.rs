@@ -1,6 +1,7 @@
 //! Small tools that know nothing about clusters: typed indices, lists, and parts of messages and of
 //! JSON.
 
+mod counts;
 mod debug;
 #[cfg(test)]
 #[expect(dead_code, reason = "the properties of the core are in `tests/`")]
@@ -16,8 +17,9 @@ mod text;
 mod uncompared;
 
 pub use limit::Limit;
-pub use text::{WordError, grouped, plural};
+pub use text::WordError;
 
+pub(crate) use counts::{grouped, plural};
 pub(crate) use debug::{Brief, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
 pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, renumbered};

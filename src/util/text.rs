@@ -79,31 +79,6 @@ pub struct WordError {
     known: String,
 }
 
-impl WordError {}
-
-/// A number with its noun: `1 base`, `10,923 bases`.
-#[must_use]
-pub fn plural(count: impl TryInto<u64>, noun: impl fmt::Display) -> String {
-    let count = count.try_into().unwrap_or(u64::MAX);
-    let ending = if count == 1 { "" } else { "s" };
-    format!("{} {noun}{ending}", grouped(count))
-}
-
-/// A number with commas between groups of three digits: `10,923`.
-#[must_use]
-pub fn grouped(number: impl TryInto<u64>) -> String {
-    let digits = number.try_into().unwrap_or(u64::MAX).to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        let digits_left = digits.len() - index;
-        if index > 0 && digits_left.is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
 /// Prints a text with harmless escapes in place of control characters and of invisible marks that
 /// change the direction of writing, such as `\n` and `\u{202e}`.
 ///
@@ -149,7 +124,8 @@ mod tests {
 
     use super::*;
     use crate::Strategy;
-    use crate::parts::Ratio;
+    use crate::reports::Ratio;
+    use crate::util::{grouped, plural};
 
     use crate::questions::{Harm, ServiceState};
     use crate::reports::Band;

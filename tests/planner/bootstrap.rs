@@ -129,7 +129,7 @@ fn a_base_can_have_32_replicas_and_no_more() {
         PrefixMapping::bootstrap(&topology, notation::digits(1), &BootstrapOptions::new(rules))
             .unwrap();
     assert!(mapping.iter().all(|(_, services)| services.len() == 32));
-    assert_eq!(rules.with_replicas(33), Err(meta0::parts::RulesError::TooManyReplicas));
+    assert_eq!(rules.with_replicas(33), Err(meta0::rules::RulesError::TooManyReplicas));
     assert_eq!(meta0::Rules::new(33), rules.with_replicas(33));
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::parts::InputError;
+use meta0::input::InputError;
 use meta0::{
     Base, DeadBases, DecommissionOptions, Digits, Domain, Level, MinDist, MissingBases,
     PrefixMapping, RebalanceOptions, Rules, Service, Topology,

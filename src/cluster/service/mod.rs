@@ -354,7 +354,7 @@ impl Service {
     }
 
     /// The weight in the unit of the rules or the list, such as 3.64. [`Service::weight`] is this
-    /// number after [scaling](crate::parts::DecimalWeight::scale).
+    /// number after [scaling](crate::input::DecimalWeight::scale).
     #[must_use]
     pub fn unscaled_weight(&self) -> DecimalWeight {
         self.unscaled_weight.0.unwrap_or_else(|| NonZeroU64::from(self.weight).into())

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
+use crate::cluster::placeholder::Placeholder;
 use crate::util::{Limit, read_whole};
 
 /// A JSON string. It is copied only if it has an escape.
@@ -111,7 +112,7 @@ impl<'a> Fields<'a> {
 /// The value of one key of a service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field<'a> {
-    /// `null`, `"n/a"` or an empty text.
+    /// `null`, or a text that stands for [nothing](Placeholder::Nothing).
     Absent,
     /// A text without the white space around it, since pasted addresses often have some.
     Text(&'a str),
@@ -122,7 +123,7 @@ pub(super) enum Field<'a> {
 impl<'a> Field<'a> {
     pub(super) fn from_text(text: &'a str) -> Self {
         match text.trim() {
-            "" | "n/a" => Self::Absent,
+            text if Placeholder::is_nothing(text) => Self::Absent,
             text => Self::Text(text),
         }
     }

@@ -40,7 +40,7 @@ pub enum MissingLocation {
 }
 
 /// How to read a list of services. A [`MissingLocation`] converts into such options, and a
-/// [rules file](crate::files::RulesFile::list_options) has its own.
+/// rules file (`files::RulesFile::list_options`) has its own.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ListOptions<'a> {
     /// What to do with a service that has no location.
@@ -48,7 +48,7 @@ pub struct ListOptions<'a> {
     /// The key or tag with the sizes, in place of the default.
     pub weight_from: Option<&'a str>,
     /// Whether rules are applied next. They can give a service the size that it lacks, or drain it. So
-    /// a missing size is then no error of the list, but a [mistake](crate::review::Mistake::NoSize).
+    /// a missing size is then no error of the list, but a mistake (`review::Mistake::NoSize`).
     pub awaits_rules: bool,
 }
 
@@ -99,7 +99,7 @@ impl From<MissingLocation> for ListOptions<'_> {
 /// assert!(refused.to_string().starts_with("service 10.0.0.1:6001 has no location"));
 /// let list = read_services(nowhere, MissingLocation::UseHost)?;
 /// assert_eq!(list.services()[0].location().to_string(), "10-0-0-1.6001");
-/// # Ok::<(), meta0::parts::ServiceListError>(())
+/// # Ok::<(), meta0::input::ServiceListError>(())
 /// ```
 pub fn read_services<'a>(
     json: impl AsRef<[u8]>,
@@ -174,7 +174,7 @@ impl ServiceList {
     /// # Examples
     ///
     /// ```
-    /// use meta0::{MissingLocation, parts::ServiceList};
+    /// use meta0::{MissingLocation, input::ServiceList};
     ///
     /// let row = vec![("address", "a:1".to_owned()), ("up", "False".to_owned())];
     /// let list = ServiceList::from_rows(vec![(2, row)], MissingLocation::UseHost.into())?;

@@ -158,8 +158,8 @@ impl Topology {
     }
 
     fn with_rules_of(self, other: &Self) -> Self {
-        let Self { joining, stamp, unlisted, .. } = other.clone();
-        Self { joining, stamp, unlisted, ..self }.with_named_caps(other.named_caps().clone())
+        let Self { joining, stamp, gaps, .. } = other.clone();
+        Self { joining, stamp, gaps, ..self }.with_named_caps(other.named_caps().clone())
     }
 
     /// The same topology without some services, as if they had never been listed.

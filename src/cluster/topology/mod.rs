@@ -73,8 +73,7 @@ pub struct Topology {
     joining: Option<Arc<JoiningRules>>,
     /// Shared by a topology to which rules have given weights or limits, and by its edits.
     stamp: Option<Arc<()>>,
-    /// The names of services that are known to be up, although the topology lacks them. They ascend.
-    unlisted: Arc<[String]>,
+    gaps: states::Gaps,
 }
 
 /// The order of the services by location, and their domains.
@@ -201,7 +200,7 @@ impl Topology {
             caps: Arc::default(),
             joining: None,
             stamp: None,
-            unlisted: Arc::default(),
+            gaps: states::Gaps::default(),
         }
     }
 
@@ -444,7 +443,7 @@ impl Topology {
     ///
     /// # Examples
     ///
-    /// A location needs its whole start. [`Naming`](crate::parts::Naming) also finds it by its end:
+    /// A location needs its whole start. [`Naming`](crate::input::Naming) also finds it by its end:
     ///
     /// ```
     #[doc = crate::util::example!(racks)]

@@ -1,16 +1,27 @@
-//! The states of the services of one list, as a newer list has them.
+//! What is known of a list besides its services: their states in a newer list, and its gaps.
+
+use std::sync::Arc;
 
 use itertools::Itertools;
 
 use super::{Topology, TopologyError};
 use crate::cluster::service::Service;
 
+/// The signs that a topology lacks services of its cluster.
+#[derive(Debug, Clone, Default)]
+#[cfg_attr(not(feature = "review"), expect(dead_code, reason = "only the guards read them"))]
+pub(super) struct Gaps {
+    /// The names of services that are known to be up, although the topology lacks them. They ascend.
+    up: Arc<[String]>,
+    has_skipped_rows: bool,
+}
+
 impl Topology {
     /// The same topology with the scores, locks and states that the services have in `current`, such as
     /// the list of the conscience. A service without an ID gets that too. One that `current` lacks is down.
     ///
     /// A service that is up in `current`, and that this topology lacks, is a
-    /// [mistake](crate::review::Mistake::UnknownServices) if it holds bases.
+    /// mistake (`review::Mistake::UnknownServices`) if it holds bases.
     ///
     /// # Errors
     ///
@@ -38,13 +49,27 @@ impl Topology {
         let unlisted = up.filter(|service| updated.find(service.address()).is_none());
         let names =
             unlisted.flat_map(|service| service.id().into_iter().chain([service.address()]));
-        Ok(Self { unlisted: names.map(str::to_owned).sorted().collect(), ..updated })
+        let gaps = Gaps { up: names.map(str::to_owned).sorted().collect(), ..self.gaps };
+        Ok(Self { gaps, ..updated })
+    }
+
+    /// Notes that the reader of the list has skipped a row, such as one without an address. Any service
+    /// of a mapping that the topology lacks is then a mistake (`review::Mistake::UnknownServices`).
+    #[must_use]
+    pub const fn with_skipped_rows(mut self) -> Self {
+        self.gaps.has_skipped_rows = true;
+        self
+    }
+
+    #[cfg(feature = "review")]
+    pub(crate) const fn has_skipped_rows(&self) -> bool {
+        self.gaps.has_skipped_rows
     }
 
     /// Whether a service is known to be up, although the topology lacks it.
     #[cfg(feature = "review")]
     pub(crate) fn is_up_and_unlisted(&self, name: &str) -> bool {
-        self.unlisted.binary_search_by(|unlisted| unlisted.as_str().cmp(name)).is_ok()
+        self.gaps.up.binary_search_by(|unlisted| unlisted.as_str().cmp(name)).is_ok()
     }
 }
 

@@ -136,7 +136,7 @@ pub(super) fn write_max_loads<S: Serializer>(
 impl RulesFile {
     /// Returns the topology with each stated cap of the file as a [cap of single domains](Topology::with_at_most),
     /// also the caps of whole levels. An old plan has only the rules of its time: give this topology to
-    /// its [rest](crate::Plan::rest_on), its undo or its [run](crate::run::RunOptions::sites). The replicas
+    /// its [rest](crate::Plan::rest_on), its undo or its run (`run::RunOptions::sites`). The replicas
     /// are those of `plan`, unless the file states some.
     ///
     /// # Errors

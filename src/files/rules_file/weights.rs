@@ -17,23 +17,23 @@ use crate::mapping::Naming;
 impl Naming<'_> {
     /// The cluster with the sizes and the weights of a file.
     pub(in crate::files) fn weigh(self, file: &RulesFile) -> Result<Topology, InputError> {
-        let sized = file.with_stored_sizes(self.cluster)?;
+        let cluster = file.with_stored_sizes(self.cluster)?;
         if file.weight.is_empty() {
-            return Ok(sized);
+            return Ok(cluster);
         }
 
-        let sizes = sized.services().iter().filter(|service| service.has_size());
+        let sizes = cluster.services().iter().filter(|service| service.has_size());
         let smallest_size = sizes.map(Service::unscaled_weight).min();
-        let is_in_sizes = smallest_size.is_some() || sized.weight_unit().is_some();
+        let is_in_sizes = smallest_size.is_some() || cluster.weight_unit().is_some();
         let in_weight = |error: InputError| error.about(RuleKey::Weight);
         let mut numbers = BTreeMap::new();
         for (name, &weight) in &file.weight {
-            let number = checked_number(name, weight, sized.weight_unit(), smallest_size);
+            let number = checked_number(name, weight, cluster.weight_unit(), smallest_size);
             numbers.insert(name.clone(), (number.map_err(in_weight)?, weight));
         }
 
         let numbers = self.by_service(&numbers).map_err(in_weight)?;
-        Ok(sized.with_edited(|services| {
+        Ok(cluster.with_edited(|services| {
             for (service, number) in services.iter_mut().zip(numbers) {
                 let Some((number, weight)) = number else { continue };
                 let origin =

@@ -88,7 +88,7 @@ impl PrefixMapping {
     /// character. Missing bases are left out, so meta0 keeps their services.
     ///
     /// **Upload only a first mapping**, since an upload copies no data. To change a namespace that is
-    /// in use, carry a plan out with [`run`](crate::run).
+    /// in use, carry a plan out with the module `run`.
     ///
     /// # Examples
     ///

@@ -167,7 +167,7 @@ const HEX_PAIRS: [u16; 256] = {
 ///
 /// There is no `Deserialize`, since the format does not have the number of digits. The prefixes
 /// don't tell it either: if those of each base agree, they also agree for any larger number. A
-/// wrong guess would move databases. [`with_digits`](crate::files::with_digits) writes the digits,
+/// wrong guess would move databases. `files::with_digits` writes the digits,
 /// too. If they are known, [`PrefixMapping::from_rows`] makes a mapping from a map in a larger
 /// document.
 ///

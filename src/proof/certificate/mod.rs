@@ -88,7 +88,7 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// {"par1.r01": -1}, "host": {}, "volume": {}, "service": {"10.0.1.8:6112": 1}}`.
 ///
 /// [`Certificate::lower_bound`] computes the bound. It is true whatever the numbers are: wrong
-/// numbers only make it lower. [`guide::proof`](crate::guide::proof) shows why, and computes a
+/// numbers only make it lower. `guide::proof` shows why, and computes a
 /// bound by hand.
 ///
 /// # Examples

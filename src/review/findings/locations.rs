@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use itertools::Itertools;
 
 use super::machines::{self, folded};
-use crate::cluster::{Domain, Level, Service, Topology, service_label};
+use crate::cluster::{Domain, Level, Placeholder, Service, Topology, service_label};
 use crate::mapping::PrefixMapping;
 use crate::review::{Concern, Drawback, Slip};
 use crate::util::{Shown, first_few, plural};
@@ -78,7 +78,8 @@ fn slips(
 ) -> Vec<Drawback> {
     let typed =
         [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
-    let listed = [missing_level(topology), misspelled_site(topology, has_bases)];
+    let listed =
+        [placeholders(topology), missing_level(topology), misspelled_site(topology, has_bases)];
     let typed = typed.into_iter().flatten();
     typed.chain(machines::slips(topology)).chain(listed.into_iter().flatten()).collect()
 }
@@ -130,6 +131,25 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
     let fact = format!("{} {verbs} no replicas", plural(added.len(), "added service"));
     let labels = added.iter().map(|service| Shown(service_label(service.address())));
     Some(Drawback::of_slip(Slip::AddedAndDrained, fact).because(first_few(labels, SHOWN_NAMES)))
+}
+
+/// Domains with names such as `tbd`, unless all of their level have the same. Their services
+/// can be in any real domain.
+fn placeholders(cluster: &Topology) -> Option<Drawback> {
+    [Level::Site, Level::Rack, Level::Host].into_iter().find_map(|level| {
+        let own_name =
+            |domain: &Domain| cluster.at(*cluster.members(domain).first()?).location().token(level);
+        let domains = cluster.domains(level);
+        let is_placeholder =
+            |domain: &&Domain| own_name(domain).and_then(Placeholder::of).is_some();
+        let found: Vec<_> = domains.iter().filter(is_placeholder).map(Domain::name).collect();
+        if found.is_empty() || domains.iter().map(own_name).all_equal() {
+            return None;
+        }
+        let names = first_few(found.iter().map(|name| format!("{name:?}")), SHOWN_NAMES);
+        let fact = format!("a placeholder counts as a {level}: {names}");
+        Some(Drawback::of_slip(Slip::Placeholder(level), fact).with_names(found))
+    })
 }
 
 /// Domains whose names [look the same](folded). If they are one

@@ -59,7 +59,8 @@ pub enum Mistake {
         all: usize,
     },
     /// More than a tenth of all replicas are on services that the topology lacks, as with a
-    /// truncated list. One replica is enough if its service [is up](Topology::with_states_of).
+    /// truncated list. One replica is enough if its service [is up](Topology::with_states_of), or
+    /// if the list has [skipped rows](Topology::with_skipped_rows).
     #[non_exhaustive]
     UnknownServices {
         /// Their names, ascending.
@@ -70,6 +71,8 @@ pub enum Mistake {
         all: usize,
         /// Whether one of these services is known to be up.
         is_one_up: bool,
+        /// Whether rows of the list were skipped.
+        has_skipped_rows: bool,
     },
     /// The list has sizes, but none for some services that can get replicas. They count with the size of
     /// most others.
@@ -116,10 +119,16 @@ impl fmt::Debug for Mistake {
             Self::StrayPrefixes { fits, digits, prefixes } => {
                 debug_struct!(f, StrayPrefixes { fits, digits, prefixes: Brief(prefixes) })
             }
-            Self::UnknownServices { services, replicas, all, is_one_up } => {
+            Self::UnknownServices { services, replicas, all, is_one_up, has_skipped_rows } => {
                 debug_struct!(
                     f,
-                    UnknownServices { services: Brief(services), replicas, all, is_one_up }
+                    UnknownServices {
+                        services: Brief(services),
+                        replicas,
+                        all,
+                        is_one_up,
+                        has_skipped_rows
+                    }
                 )
             }
             Self::NoSize { services, cause, remedy } => {
@@ -228,8 +237,15 @@ impl PrefixMapping {
             }
         }
         let is_one_up = services.iter().any(|name| topology.is_up_and_unlisted(name));
-        let is_suspicious = is_one_up || replicas * 10 > all;
-        is_suspicious.then_some(Mistake::UnknownServices { services, replicas, all, is_one_up })
+        let has_skipped_rows = topology.has_skipped_rows() && !services.is_empty();
+        let is_suspicious = is_one_up || has_skipped_rows || replicas * 10 > all;
+        is_suspicious.then_some(Mistake::UnknownServices {
+            services,
+            replicas,
+            all,
+            is_one_up,
+            has_skipped_rows,
+        })
     }
 
     fn dead_bases_mistake(
@@ -346,6 +362,9 @@ impl Mistake {
             Self::NoSize { cause, .. } => Shown(cause).to_string(),
             Self::UnknownServices { is_one_up: true, .. } => {
                 "the namespace lists one of them as up".to_owned()
+            }
+            Self::UnknownServices { has_skipped_rows: true, .. } => {
+                "are they in a row that is skipped?".to_owned()
             }
             Self::UnknownServices { .. } => "is it truncated, or for another namespace?".to_owned(),
             Self::DeadBases { .. } => {

@@ -29,7 +29,7 @@ use crate::proxy::{Answer, Step};
 /// The procedure that carries out a plan on a running namespace, as a state machine.
 ///
 /// It has no socket, clock or thread. [`Run::next`] says what to do: send a request, wait, or
-/// stop. [`Run::answer`] takes the answers, in any order. The [guide](crate::guide::carrying_out)
+/// stop. [`Run::answer`] takes the answers, in any order. The guide (`guide::carrying_out`)
 /// has a complete program.
 ///
 /// A run loses no write that a client has been told is stored, unless the same failures would have

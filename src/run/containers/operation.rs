@@ -1,7 +1,7 @@
 //! What a run does with each container.
 
 /// What a [`Maintenance`](crate::meta2::Maintenance) does with each container. A service is named
-/// by its address, its ID, or any [name](crate::parts::Naming) that stands for only this service.
+/// by its address, its ID, or any [name](crate::input::Naming) that stands for only this service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Operation {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use meta0::parts::Ratio;
+use meta0::reports::Ratio;
 use meta0::{BootstrapOptions, PrefixMapping};
 use serde_json::Value;
 

@@ -37,6 +37,10 @@ struct Line {
     /// The list of a header or a row.
     list: Option<List>,
     is_header: bool,
+    /// The address of a row that has been joined to this one.
+    joined: Option<String>,
+    /// Whether the row has a placeholder as its rack.
+    lacks_rack: bool,
 }
 
 impl Line {
@@ -59,6 +63,16 @@ enum Edit {
     Ditto,
     /// Replaces the host of the address.
     Placeholder(&'static str),
+    /// Joins two rows.
+    LoseLineBreak,
+    /// Writes a text that begins like a comment in place of the model.
+    Ticket(&'static str),
+    /// Replaces the rack.
+    NoRack(&'static str),
+    /// Writes the names of the headers in another way: `%` stands for a name.
+    Rename(&'static str),
+    /// Puts a line that names columns above the list.
+    Prompt(&'static str),
 }
 
 fn lists() -> impl Strategy<Value = List> {
@@ -100,7 +114,16 @@ fn edits() -> impl Strategy<Value = Edit> {
         select(texts).prop_map(Edit::Insert),
         Just(Edit::CommentOut),
         Just(Edit::Ditto),
-        select(vec!["?", "NULL", "tbd", "-", "10.0.0.x", "0.0.0.0"]).prop_map(Edit::Placeholder),
+        select(vec!["?", "NULL", "tbd", "-", "10.0.0.x", "0.0.0.0", "N/A", "#REF!"])
+            .prop_map(Edit::Placeholder),
+        Just(Edit::LoseLineBreak),
+        select(vec!["#4711 new disk", "#ERROR!", "-- new --", "//nas/a"]).prop_map(Edit::Ticket),
+        select(vec!["N/A", "#NV", "#REF!", "None", "(blank)", "TBA", "default"])
+            .prop_map(Edit::NoRack),
+        select(vec!["% No.", "% #", "%:", "%*", "% (name)", "%ID", "%_number"])
+            .prop_map(Edit::Rename),
+        select(vec!["# columns: host, address, location", "db=> select host, ip, port from s;"])
+            .prop_map(Edit::Prompt),
     ]
 }
 
@@ -182,6 +205,27 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
                 lines[place].text = line.text.replace(host, word);
             }
         }
+        Edit::LoseLineBreak => {
+            let is_single_row = |line: &Line| line.intact.is_some() && line.joined.is_none();
+            if place > 0 && is_single_row(&line) && is_single_row(&lines[place - 1]) {
+                lines.remove(place);
+                lines[place - 1].text += &line.text;
+                lines[place - 1].joined = line.intact;
+            }
+        }
+        Edit::Ticket(text) => lines[place].text = line.text.replace("X200", text),
+        Edit::NoRack(word) => {
+            lines[place].text = line.text.replace("r1", word);
+            lines[place].lacks_rack |= lines[place].text != line.text;
+        }
+        Edit::Rename(form) => {
+            for header in lines.iter_mut().filter(|line| line.is_header) {
+                for name in ["rack", "RACK", "port", "PORT", "dc", "DC"] {
+                    header.text = header.text.replace(name, &form.replace('%', name));
+                }
+            }
+        }
+        Edit::Prompt(text) => lines.insert(0, Line::other(*text)),
     }
 }
 
@@ -242,7 +286,7 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
     for (number, line) in (1..).zip(lines).filter(|(number, _)| !skipped.contains(number)) {
         let ambiguity = ambiguity(lines, number - 1);
         possible.extend(ambiguity.map(|ambiguity| (ambiguity, &line.text)));
-        if let Some(address) = &line.intact {
+        for address in line.intact.iter().chain(&line.joined) {
             others.remove(address.as_str());
             if !found.contains_key(address.as_str()) {
                 let excuse = ambiguity.filter(|&kind| kind != Ambiguity::Truncated);
@@ -257,6 +301,27 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
         needed.insert(possible.remove(source).0);
     }
     needed
+}
+
+/// Asserts that a report without a warning has each service in the rack of its row.
+fn assert_has_racks(report: &Value, lines: &[Line]) {
+    let mut notes = report["notes"].as_array().into_iter().flatten();
+    if notes.any(|note| note["severity"] == "warning") {
+        return;
+    }
+    let text = lines.iter().map(|line| &line.text).join("\n");
+    let found = services(&report["after"]);
+    let mut racks = BTreeSet::new();
+    for (place, line) in lines.iter().enumerate() {
+        let service = line.intact.as_ref().and_then(|address| found.get(address.as_str()));
+        let has_rack = line.lacks_rack || line.text.contains("r1");
+        if let Some(service) = service.filter(|_| has_rack && ambiguity(lines, place).is_none()) {
+            let location = service["location"].as_str().unwrap();
+            assert!(line.lacks_rack || location.starts_with("east.r1."), "{location}:\n{text}");
+            racks.insert(location.split('.').nth(1));
+        }
+    }
+    assert!(racks.len() <= 1, "{racks:?}:\n{text}");
 }
 
 #[test]
@@ -284,6 +349,7 @@ fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
             prop_assert!(!edits.is_empty() || other.is_some(), "{report}\n{text}");
         } else {
             let excuses = assert_has_rows(&report, &lines);
+            assert_has_racks(&report, &lines);
             accepted.borrow_mut().push(excuses);
         }
     });

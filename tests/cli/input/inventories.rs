@@ -46,7 +46,7 @@ fn a_paste_gives_its_services_and_names_its_other_lines() {
             "db=# select\n host | address\n---+---\n a | a:1\n b | b:1\n(2 rows)\n\ndb=#".into(),
             &[1, 6, 8],
         ),
-        ("note,host,address\n\"new,\nfast\",a,a:1\n,b,b:1\n".into(), &[3]),
+        ("note,host,address\n\"new,\nfast\",a,a:1\n,b,b:1\n".into(), &[]),
     ];
     let wanted = report_of(CSV, "");
     for (paste, skipped) in pastes {

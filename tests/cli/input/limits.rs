@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 
 use itertools::Itertools;
-use meta0::parts::Limit;
+use meta0::input::Limit;
 use serde_json::json;
 
 use super::encodings::{COMMANDS, folder};
@@ -115,6 +115,19 @@ fn services_are_limited() {
     assert_limit(Limit::Services, "services", command, |count| {
         format!("[{}0]", r#"{"address":"a","location":"a"},"#.repeat(count))
     });
+}
+
+#[test]
+fn the_limits_of_a_list_are_named() {
+    let error = |list: String| {
+        complaint(meta0("bootstrap --services - --digits 0 --replicas 9").write_stdin(list), 2)
+    };
+    let header = "\naddress,location";
+    let title = "x".repeat(documented("bytes up to the end of the header") - header.len());
+    assert!(error(format!("{title}{header}\n?,h")).contains("line 3 "));
+    assert!(error(format!("x{title}{header}\n?,h")).contains("limit of 65,536 bytes"));
+    let gap = "\n".repeat(documented("lines of a list"));
+    assert!(error(format!("address{gap}a:1")).contains("limit of 2,000,000 lines"));
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod file_values;
 mod host_names;
 mod inventories;
 mod limits;
+mod lost_cells;
 mod names;
 mod planned;
 mod rows;

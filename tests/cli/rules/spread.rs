@@ -4,7 +4,7 @@ use std::fs;
 
 use meta0::PrefixMapping;
 use meta0::files::RulesFile;
-use meta0::parts::DecimalWeight;
+use meta0::input::DecimalWeight;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use itertools::{Itertools, iproduct};
-use meta0::parts::{Ratio, ServiceIndex};
-use meta0::reports::Shares;
+use meta0::parts::ServiceIndex;
+use meta0::reports::{Ratio, Shares};
 use meta0::{Digits, Level, Rules, Topology};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::parts::Naming;
+use meta0::input::Naming;
 use meta0::review::{Drawback, Slip};
 use meta0::{Level, Location, MissingLocation, PrefixMapping, Service, Topology, read_services};
 use proptest::collection::vec;

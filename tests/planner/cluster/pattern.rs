@@ -3,7 +3,7 @@
 
 use itertools::Itertools;
 use meta0::Location;
-use meta0::parts::Limit;
+use meta0::input::Limit;
 use proptest::prelude::*;
 
 use crate::depth;

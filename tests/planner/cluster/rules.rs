@@ -4,8 +4,8 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use itertools::Itertools;
-use meta0::parts::RulesError;
 use meta0::reports::Shares;
+use meta0::rules::RulesError;
 use meta0::{BootstrapOptions, CheckOptions, Level, MinDist, PrefixMapping, Rules};
 use proptest::prelude::*;
 

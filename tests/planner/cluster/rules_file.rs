@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use meta0::files::{Degradation, RulesFile, Setup};
-use meta0::parts::{Naming, RuleKey};
+use meta0::input::{Naming, RuleKey};
 use meta0::questions::ScenarioFile;
 use meta0::review::Wish;
 use meta0::{Base, Level, PrefixMapping, RebalanceOptions, Rules, Service, Tolerance};

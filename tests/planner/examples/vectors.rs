@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use meta0::parts::RulesError;
 use meta0::reports::Band;
+use meta0::rules::RulesError;
 use meta0::{Base, Digits, MissingLocation, PrefixMapping, Rules, Topology, read_services};
 use serde_json::Value;
 

@@ -9,7 +9,8 @@ mod resolved;
 use std::error::Error as _;
 
 use itertools::Itertools;
-use meta0::parts::{JsonError, Limit};
+use meta0::input::Limit;
+use meta0::parts::JsonError;
 use meta0::{Digits, PrefixMapping, Service, Topology};
 
 use crate::notation::{base, digits};

@@ -5,7 +5,8 @@ mod prefixes;
 mod quorums;
 mod rows;
 
-use meta0::parts::{AssignError, Limit};
+use meta0::input::Limit;
+use meta0::parts::AssignError;
 use meta0::{Base, Digits, PrefixMapping};
 use proptest::prelude::{Strategy, prop_oneof};
 use proptest::string::{RegexGeneratorStrategy, string_regex};

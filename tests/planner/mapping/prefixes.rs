@@ -1,6 +1,6 @@
 //! Prefixes and their bases, against their definition as text.
 
-use meta0::parts::{generate_short_prefixes, prefix_siblings, prefix_to_base};
+use meta0::prefixes::{generate_short_prefixes, prefix_siblings, prefix_to_base};
 use meta0::{Base, Digits, Prefix, generate_prefixes};
 use proptest::prelude::*;
 

@@ -3,7 +3,7 @@
 //! Most tests give the services of a random cluster other weights, and compare the results.
 
 use itertools::Itertools;
-use meta0::parts::DecimalWeight;
+use meta0::input::DecimalWeight;
 use meta0::plans::VerifyError;
 use meta0::reports::Shares;
 use meta0::{

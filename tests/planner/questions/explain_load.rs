@@ -4,9 +4,8 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::parts::Ratio;
 use meta0::questions::{ExplainedLoad, Portion};
-use meta0::reports::Shares;
+use meta0::reports::{Ratio, Shares};
 use meta0::{CheckOptions, Level, PrefixMapping};
 
 use crate::instance::{Instance, Size, for_all, satisfiable};

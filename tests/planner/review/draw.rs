@@ -7,8 +7,8 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use itertools::Itertools;
 use meta0::files::{Caps, Degradation, RulesFile};
-use meta0::parts::LoadLevel;
 use meta0::review::Wish;
+use meta0::rules::LoadLevel;
 use meta0::{BootstrapOptions, Level, MinDist, PrefixMapping, Service, Strategy, Topology};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;

@@ -1,6 +1,6 @@
 //! The cluster of a command.
 
-use meta0::parts::{ListOptions, Unit};
+use meta0::input::{ListOptions, Unit};
 use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 
@@ -81,6 +81,9 @@ impl Input {
         let (services, mut facts) = self.read_list(options)?;
         let weight_source = services.size_key().map(str::to_owned);
         let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
+        if facts.has_skipped_rows {
+            topology = topology.with_skipped_rows();
+        }
         if let Some(unit) = topology.weight_unit()
             && weight_source.as_deref().and_then(Unit::in_name) != Some(unit)
         {

@@ -32,6 +32,11 @@ const LIST_AGAIN: [&str; 3] = [
     "if they have new addresses, use `meta0 replace OLD NEW --no-copy`",
 ];
 
+const MEND_ROWS: [&str; 2] = [
+    "give each row of the list its address, and no mark of a comment. `meta0 check` names the skipped lines",
+    "if the missing services are gone, remove their rows, or confirm with --unknown evacuate",
+];
+
 const ADD_TO_LIST: [&str; 2] = [
     "add these services to the file of --services, or leave out this option",
     "to empty them, name them with --drain",
@@ -250,6 +255,9 @@ impl Inspector<'_> {
             }
             Mistake::UnknownServices { is_one_up: true, .. } => {
                 mistake_note(BreachKind::Unknown, mistake).hints(ADD_TO_LIST)
+            }
+            Mistake::UnknownServices { has_skipped_rows: true, .. } => {
+                mistake_note(BreachKind::Unknown, mistake).hints(MEND_ROWS)
             }
             Mistake::UnknownServices { .. } => {
                 mistake_note(BreachKind::Unknown, mistake).hints(LIST_AGAIN)

@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use meta0::parts::Naming;
+use meta0::input::Naming;
 
 use crate::input::Input;
 use crate::text::note::Note;

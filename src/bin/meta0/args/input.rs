@@ -4,7 +4,7 @@ use std::iter;
 
 use clap::{Args, ValueHint};
 use meta0::files::Setup;
-use meta0::parts::Naming;
+use meta0::input::Naming;
 use meta0::review::{Drawback, Review, Wish};
 use meta0::{Digits, PrefixMapping, Topology};
 

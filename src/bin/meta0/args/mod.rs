@@ -22,8 +22,10 @@ use clap::builder::{
     PathBufValueParser, PossibleValue, PossibleValuesParser, StringValueParser, TypedValueParser,
 };
 use clap::{Arg, ArgMatches, Args, Command, Error, FromArgMatches};
-use meta0::parts::{Limit, LoadLevel, Size};
-use meta0::parts::{LocationError, RulesError};
+use meta0::input::{Limit, Size};
+use meta0::parts::LocationError;
+use meta0::rules::LoadLevel;
+use meta0::rules::RulesError;
 use meta0::{Base, Digits, Level, Rules};
 
 pub(crate) use self::caps::at_most;

@@ -28,6 +28,11 @@ pub(crate) fn slip_remedy(warning: &Drawback, cluster: &Topology) -> String {
         }
         Some(Slip::NoVolume(example)) => format!("append the volume, as in {example}.0"),
         Some(Slip::NoLevel(level)) => level_remedy(cluster, *level),
+        Some(Slip::Placeholder(level)) => {
+            format!(
+                "write the real {level} of these services, or they can share it with another replica"
+            )
+        }
         Some(Slip::MisspelledSite { small, large }) => {
             format!("if so, replace {small} by {large} in its locations")
         }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use clap::{Args, ValueHint};
 use meta0::files::RulesFile;
-use meta0::parts::ListOptions;
+use meta0::input::ListOptions;
 use serde_json::{Value, json};
 
 use crate::args::{RuleArgs, longer_name_note, name, order, removed_note};

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
-use meta0::parts::{Naming, ServiceIndex};
+use meta0::input::Naming;
+use meta0::parts::ServiceIndex;
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review, Setting};
 use meta0::{RebalanceOptions, Service, Topology};
 

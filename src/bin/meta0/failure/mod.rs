@@ -11,7 +11,7 @@ use std::process::ExitCode;
 
 use itertools::Itertools;
 use meta0::RebalanceError;
-use meta0::parts::{InputError, RuleKey};
+use meta0::input::{InputError, RuleKey};
 use meta0::plans::ApplyError;
 use serde::Serialize;
 

@@ -1,8 +1,8 @@
 //! The error for a wish without a plan: its cause, and a hint for each remedy of the library.
 
 use meta0::files::Setup;
+use meta0::input::Naming;
 use meta0::operations::ReplaceError;
-use meta0::parts::Naming;
 use meta0::reports::{Shares, Unsatisfiable};
 use meta0::review::{Refusal, ReviewError};
 use meta0::{DecommissionError, Level, RebalanceError, Service, Topology};

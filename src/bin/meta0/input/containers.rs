@@ -142,7 +142,10 @@ fn read_line(bytes: &mut Peekable<io::Bytes<impl BufRead>>, line: &mut Vec<u8>) 
             b'\r' if matches!(bytes.peek(), Some(Ok(b'\n'))) => {}
             b'\r' | b'\n' => break,
             _ if line.len() == LINE => {
-                return Err(io::Error::other(format!("it is longer than {} bytes", grouped(LINE))));
+                return Err(io::Error::other(format!(
+                    "it is past the limit of {} bytes",
+                    grouped(LINE)
+                )));
             }
             byte => line.push(byte),
         }

@@ -1,6 +1,6 @@
 //! Reads a list of services, as JSON or as [`rows`].
 
-use meta0::parts::{Limit, ListOptions, ServiceList, ServiceListError};
+use meta0::input::{Limit, ListOptions, ServiceList, ServiceListError};
 use meta0::{MissingLocation, Service};
 
 use super::rows::{self, Facts, RowsError};

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use meta0::Topology;
-use meta0::parts::{Naming, ServiceIndex};
+use meta0::input::Naming;
+use meta0::parts::ServiceIndex;
 use meta0::review::{Drawback, Review};
 
 use crate::args::RuleArgs;

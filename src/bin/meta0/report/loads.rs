@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use meta0::parts::DecimalWeight;
+use meta0::input::DecimalWeight;
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
 use meta0::{Level, Location};
 

@@ -6,7 +6,13 @@ use std::num::NonZeroU16;
 use std::path::{MAIN_SEPARATOR, Path};
 
 use itertools::Itertools;
-pub(crate) use meta0::parts::{grouped, plural, service_label};
+pub(crate) use meta0::reports::service_label;
+
+// The messages of the library count in the same way.
+#[path = "../../../util/counts.rs"]
+mod counts;
+
+pub(crate) use self::counts::{grouped, plural};
 use meta0::{Base, Level, Rules};
 
 /// The number of characters that the first line of a report should have at most.

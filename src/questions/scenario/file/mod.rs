@@ -76,6 +76,9 @@ impl ScenarioFile {
     /// Plays all rounds as `meta0 scenario` does, and returns their outcomes. `read` returns the
     /// text of a file that the scenario names.
     ///
+    /// Each outcome has its plans and the loads of all services. To keep less, take the rounds of
+    /// [`Scenario::of_files`], and [play](Scenario::play) one at a time.
+    ///
     /// # Errors
     ///
     /// [`InputError`] if an input can't be read or is invalid, or a round fails. A round whose

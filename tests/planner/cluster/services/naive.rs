@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::parts::{ServiceList, ServiceListError};
+use meta0::input::{ServiceList, ServiceListError};
 use meta0::{Location, MissingLocation, Service, read_services};
 use proptest::prelude::*;
 use serde_json::Value;

@@ -5,7 +5,7 @@ use std::iter::Sum;
 use std::ops::{Add, Mul, Sub};
 
 use meta0::Tolerance;
-use meta0::parts::Ratio;
+use meta0::reports::Ratio;
 
 /// A fraction in lowest terms, with a positive denominator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

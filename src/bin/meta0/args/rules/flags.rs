@@ -6,7 +6,8 @@ use std::num::NonZeroU32;
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::files::{Caps, Degradation, RulesFile};
-use meta0::parts::{LoadLevel, Size};
+use meta0::input::Size;
+use meta0::rules::LoadLevel;
 use meta0::{Digits, MinDist, Tolerance};
 
 use crate::args::{at_most, file, load_level, max_load, name, replicas, weight, whole};

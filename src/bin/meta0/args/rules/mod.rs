@@ -11,7 +11,7 @@ use std::borrow::Borrow;
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use meta0::files::{RulesFile, Setup};
-use meta0::parts::{InputError, Limit, Naming, RuleKey};
+use meta0::input::{InputError, Limit, Naming, RuleKey};
 use meta0::{Digits, Level, Location, MissingLocation, Plan, PrefixMapping, Tolerance, Topology};
 
 use self::flags::Flags;

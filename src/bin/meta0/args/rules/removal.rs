@@ -5,7 +5,7 @@ use std::slice;
 
 use itertools::Itertools;
 use meta0::files::RulesFile;
-use meta0::parts::{Naming, RuleKey};
+use meta0::input::{Naming, RuleKey};
 use meta0::{Level, Topology};
 
 use crate::failure::Failure;

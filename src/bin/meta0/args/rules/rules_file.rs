@@ -6,8 +6,7 @@ use std::{env, fmt};
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::parts::RuleKey;
-use meta0::parts::{InputError, Naming};
+use meta0::input::{InputError, Naming, RuleKey};
 use serde::Serialize;
 use serde_json::{Value, json};
 

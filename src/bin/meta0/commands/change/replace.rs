@@ -7,8 +7,9 @@ use clap::Args;
 use itertools::Itertools;
 use meta0::Topology;
 use meta0::files::Setup;
+use meta0::input::Naming;
 use meta0::operations::ReaddressError;
-use meta0::parts::{Naming, ServiceIndex};
+use meta0::parts::ServiceIndex;
 use meta0::review::Wish;
 
 use crate::args::{InputArgs, PlanArgs, name, order};

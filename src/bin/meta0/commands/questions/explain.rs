@@ -6,7 +6,7 @@ use std::slice;
 use clap::Args;
 use itertools::Itertools;
 use meta0::files::Setup;
-use meta0::parts::Naming;
+use meta0::input::Naming;
 use meta0::proxy::Reference;
 use meta0::questions::{Alternative, Cost, ExplainedBase, ExplainedLoad, Obstacle, Partner};
 use meta0::reports::Band;

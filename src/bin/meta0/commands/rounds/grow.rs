@@ -2,7 +2,7 @@
 
 use clap::Args;
 use meta0::CheckOptions;
-use meta0::parts::Naming;
+use meta0::input::Naming;
 use meta0::questions::{PreparedScenario, RoundFile, RoundRebalance, Scenario};
 
 use crate::args::{InputArgs, PageArgs, ReportArgs, order};

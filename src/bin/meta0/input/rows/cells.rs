@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv6Addr};
 
 use itertools::Itertools;
+use meta0::input::Placeholder;
 
 pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
 
@@ -33,11 +34,42 @@ pub(super) fn is_blank(letter: char) -> bool {
     letter.is_whitespace() || matches!(letter, '\u{FEFF}' | '\u{200B}')
 }
 
-/// Whether a cell stands for an unknown value, such as `?` or `NULL`.
-pub(super) fn is_placeholder(cell: &str) -> bool {
-    const WORDS: [&str; 9] =
-        ["null", "none", "nan", "#n/a", "unknown", "tbd", "todo", "spare", "dhcp"];
-    !cell.contains(char::is_alphanumeric) || WORDS.contains(&cell.to_lowercase().as_str())
+/// Whether a cell means the same as a blank one.
+pub(super) fn is_nothing(cell: &str) -> bool {
+    Placeholder::of(cell) == Some(Placeholder::Nothing)
+}
+
+pub(super) fn is_failed_formula(cell: &str) -> bool {
+    cell.starts_with(['#', 'E']) && Placeholder::of(cell) == Some(Placeholder::FailedFormula)
+}
+
+/// Whether the first cell of a line makes it a comment.
+pub(super) fn is_comment(cell: &str) -> bool {
+    ["#", "//", "-- ", ";"].iter().any(|mark| cell.starts_with(mark)) && !is_failed_formula(cell)
+}
+
+/// Whether a line is a border, a code fence, or a row without any text.
+pub(super) fn is_drawing(line: &str) -> bool {
+    line.chars()
+        .all(|letter| is_blank(letter) || is_box_drawing(letter) || "+-=|:,;_~`".contains(letter))
+}
+
+/// Whether a drawing is a border with a corner.
+pub(super) fn has_corner(drawing: &str) -> bool {
+    drawing.starts_with(|letter| letter == '+' || is_box_drawing(letter))
+}
+
+fn is_box_drawing(letter: char) -> bool {
+    ('\u{2500}'..='\u{257F}').contains(&letter)
+}
+
+/// Whether a line has a cell with an address, or several cells of which one can be a service's port.
+pub(super) fn may_be_service(line: &str) -> bool {
+    let is_port = |cell: &str| cell != line && cell.parse().is_ok_and(|port: u16| port >= 1024);
+    SEPARATORS
+        .into_iter()
+        .flat_map(|separator| split(line, separator))
+        .any(|cell| is_address(cell) || is_port(cell))
 }
 
 /// Whether a word can only be an address: an IP address, or a host with a port.
@@ -77,5 +109,5 @@ pub(super) fn is_host(text: &str) -> bool {
     let labels = text.strip_suffix('.').unwrap_or(text).split('.').collect_vec();
     let numbers = labels.iter().filter(|label| label.parse::<u64>().is_ok()).count();
     let is_damaged_ip = numbers == labels.len() || (numbers > 1 && labels.len() <= 4);
-    labels.into_iter().all(is_label) && !is_damaged_ip && !is_placeholder(text)
+    labels.into_iter().all(is_label) && !is_damaged_ip && Placeholder::of(text).is_none()
 }

@@ -6,7 +6,7 @@ use itertools::Itertools;
 use meta0::{Level, MissingLocation};
 
 use super::RowsError;
-use super::cells::is_address;
+use super::cells::{SEPARATORS, is_address};
 use crate::input::shortened;
 
 pub(super) const HOST: Meaning = Meaning::Part(Level::Host);
@@ -43,17 +43,77 @@ impl Meaning {
 
     /// The meaning of any usual name. Names with several meanings, such as `zone`, have none.
     pub(super) fn of_any(name: &str) -> Option<Self> {
-        Some(match normalized(name).replace(['_', '.'], "").as_str() {
+        Self::with_rank(name).map(|(meaning, _)| meaning)
+    }
+
+    fn with_rank(name: &str) -> Option<(Self, Rank)> {
+        if let Some(meaning) = Self::of(name) {
+            return Some((meaning, Rank::Standard));
+        }
+        // Such a text is a whole line, or a share.
+        if name.contains(SEPARATORS.map(char::from)) || name.contains('%') {
+            return None;
+        }
+        if ["ip:port", "host:port"].contains(&&*normalized(name).replace('_', "")) {
+            return Some((Self::Ip, Rank::Synonym));
+        }
+        let words = words(name);
+        if let Some(meaning) = Self::of_letters(&words.concat()) {
+            return Some((meaning, Rank::Synonym));
+        }
+
+        let letters: String =
+            words.iter().filter(|word| !is_filler(word)).map(String::as_str).collect();
+        let stems = FILLERS.into_iter().filter_map(|filler| letters.strip_suffix(filler));
+        let meaning = stems.chain([&*letters]).find_map(Self::of_letters)?;
+        let rank = if words.concat().ends_with("name") { Rank::Synonym } else { Rank::Numbered };
+        // `Location ID` and `Type name` are no location and no type of a service.
+        matches!(meaning, Self::Ip | Self::Port | Self::Part(_)).then_some((meaning, rank))
+    }
+
+    /// The meaning of a name in lower case, without punctuation and fillers.
+    pub(super) fn of_letters(letters: &str) -> Option<Self> {
+        Some(match letters {
             "ipaddress" | "ipaddr" | "ipv4" | "ipv4address" | "ipv6" | "ipv6address"
             | "primaryip" | "hostip" | "serverip" | "serviceip" | "ipadresse" | "adresseip"
-            | "endpoint" | "serviceaddress" | "ip:port" | "host:port" => Self::Ip,
-            "tcpport" | "portnumber" | "serviceport" | "meta1port" => Self::Port,
-            "datacenter" | "datacentre" | "dc" | "sitename" => Self::Part(Level::Site),
-            "rackname" | "rackid" | "cabinet" => Self::Part(Level::Rack),
-            "hostname" | "fqdn" | "server" | "servername" | "node" | "nodename" | "machine" => HOST,
-            _ => return Self::of(name),
+            | "endpoint" | "serviceaddress" => Self::Ip,
+            "tcpport" | "serviceport" | "meta1port" => Self::Port,
+            "datacenter" | "datacentre" | "dc" => Self::Part(Level::Site),
+            "cabinet" => Self::Part(Level::Rack),
+            "fqdn" | "server" | "node" | "machine" => HOST,
+            "serviceid" => Self::Field("id"),
+            "putlocked" => Self::Field("put_locked"),
+            "maxload" => Self::Field("max_load"),
+            _ => return Self::of(letters),
         })
     }
+}
+
+/// Of several columns with one meaning, the only one with the first rank counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Standard,
+    Synonym,
+    /// As `Server No.`, which can also count the rows.
+    Numbered,
+}
+
+/// The words that change nothing in the name of a column.
+const FILLERS: [&str; 9] = ["name", "id", "no", "nr", "num", "number", "code", "label", "of"];
+
+pub(super) fn is_filler(word: &str) -> bool {
+    FILLERS.contains(&word)
+}
+
+/// The words of a name in lower case. `RackNo` has two.
+pub(super) fn words(name: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    for part in name.split(|letter: char| !letter.is_alphanumeric()) {
+        let letters = part.chars().collect_vec();
+        let pieces = letters.chunk_by(|left, right| !(left.is_lowercase() && right.is_uppercase()));
+        words.extend(pieces.map(|piece| String::from_iter(piece).to_lowercase()));
+    }
+    words
 }
 
 /// A name in lower case, with `_` between its words. A header can be written as a comment.
@@ -117,13 +177,13 @@ impl Columns {
         }
         let mut used = BTreeMap::new();
         let filled = (0..names.len()).filter(|index| !blank.contains(index));
-        let meanings = filled.filter_map(|index| Some((Meaning::of_any(&names[index])?, index)));
-        for (meaning, indices) in meanings.into_group_map().into_iter().sorted() {
-            // A synonym counts only if no other column has its meaning.
-            let standard = indices.iter().find(|&&index| Meaning::of(&names[index]).is_some());
-            used.extend(
-                standard.or(indices.iter().exactly_one().ok()).map(|&index| (meaning, index)),
-            );
+        let ranked = filled.filter_map(|index| {
+            Meaning::with_rank(&names[index]).map(|(meaning, rank)| (meaning, (rank, index)))
+        });
+        for (meaning, columns) in ranked.into_group_map().into_iter().sorted() {
+            if let [(_, index)] = columns.into_iter().min_set_by_key(|&(rank, _)| rank)[..] {
+                used.insert(meaning, index);
+            }
         }
 
         let Some(address_from) = address_column(&used.keys().copied().collect_vec()) else {

@@ -1,18 +1,18 @@
-//! Sorts the lines of a text into its header, its rows, and the lines that are skipped.
-
-use std::cmp::Reverse;
+//! Sorts the lines of a text below its header into its rows, and the lines that are skipped.
 
 use csv::{ReaderBuilder, StringRecord};
 use itertools::Itertools;
 
 use super::RowsError;
-use super::cells::{Line, SEPARATORS, cleaned, is_address, is_blank, split};
-use super::columns::{is_place, known_names, normalized};
+use super::cells::{
+    Line, cleaned, has_corner, is_address, is_blank, is_comment, is_drawing, is_nothing,
+    may_be_service, split,
+};
+use super::columns::{is_place, normalized};
+use super::header::{Header, MAX_HEADER_END, separator_of};
 use super::skipped::Skipped;
+use crate::input::shortened;
 use crate::text::words::{grouped, plural};
-
-/// The header has to end within this number of bytes.
-const MAX_HEADER_END: usize = 64 << 10;
 
 /// A spreadsheet can have a million empty rows.
 const MAX_LINES: usize = 2_000_000;
@@ -31,13 +31,15 @@ pub(super) struct Reader<'a> {
     csv: csv::Reader<&'a [u8]>,
     separator: u8,
     pub(super) has_bars: bool,
-    /// How the last line leaves a table that has borders with corners.
+    /// Whether the first column is ignored. A mark of a comment can then be a part of its text.
+    pub(super) ignores_first_column: bool,
+    /// How the last line leaves a table that has borders.
     frame: Frame,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Frame {
-    /// No border has followed the header.
+    /// The table has had no border.
     None,
     BelowBorder,
     BelowRow,
@@ -48,39 +50,8 @@ impl<'a> Reader<'a> {
     /// Reads up to the header. `None` if there is none. All lines have to end with LF.
     pub(super) fn new(text: &'a str) -> Result<Option<Self>, RowsError> {
         let mut skipped = Skipped::default();
-        let mut aligned = None;
-        let mut start = 0;
-        for (number, line) in (1..).zip(text.split('\n')) {
-            let line = Line { number, text: line };
-            if start + line.text.len() > MAX_HEADER_END {
-                break;
-            }
-            if let Some(separator) = separator_of_header(line.text) {
-                return Self::below(line, &text[start..], separator, skipped).map(Some);
-            }
-            if !is_drawing(line.text) {
-                skipped.add_title(line);
-            }
-            if known_names(line.text.split_whitespace()) > Some(1) {
-                aligned.get_or_insert(number);
-            }
-            start += line.text.len() + 1;
-        }
-
-        let Some(number) = aligned else { return Ok(None) };
-        Err(RowsError::new(
-            number,
-            "has only spaces between its columns",
-            "put commas, semicolons, tabs or bars between the cells of each line",
-        ))
-    }
-
-    fn below(
-        line: Line<'a>,
-        text: &'a str,
-        separator: u8,
-        skipped: Skipped<'a>,
-    ) -> Result<Self, RowsError> {
+        let Some(header) = Header::find(text, &mut skipped)? else { return Ok(None) };
+        let Header { line, rest: text, separator, is_framed } = header;
         let has_bars = separator == b'|';
         let mut builder = ReaderBuilder::new();
         builder.has_headers(false).flexible(true).delimiter(separator).quoting(!has_bars);
@@ -94,16 +65,22 @@ impl<'a> Reader<'a> {
             csv: builder.from_reader(text.as_bytes()),
             separator,
             has_bars,
-            frame: Frame::None,
+            ignores_first_column: false,
+            frame: if has_bars && is_framed { Frame::BelowRow } else { Frame::None },
         };
         reader.read_line()?;
         reader.header = reader.cells().map(str::to_owned).collect();
-        Ok(reader)
+        Ok(Some(reader))
     }
 
     /// The cells of the current line.
     pub(super) fn cells(&self) -> impl Iterator<Item = &str> + Clone {
         self.record.iter().map(cleaned)
+    }
+
+    /// Whether the line has as many cells as two rows without a line break between them.
+    pub(super) fn is_double(&self) -> bool {
+        self.record.len() > self.header.len() && self.record.len() + 1 >= 2 * self.header.len()
     }
 
     /// Empty if the line is too short.
@@ -143,7 +120,7 @@ impl<'a> Reader<'a> {
     pub(super) fn into_blank_places(mut self) -> Result<Vec<usize>, RowsError> {
         let mut blank: Vec<_> = self.header.iter().positions(|name| is_place(name)).collect();
         while !blank.is_empty() && self.next_row()? {
-            blank.retain(|&index| self.cell(index).is_empty());
+            blank.retain(|&index| is_nothing(self.cell(index)));
         }
         Ok(blank)
     }
@@ -175,11 +152,22 @@ impl<'a> Reader<'a> {
             let hint = "remove or close the quote";
             return Err(self.error("opens a quote that it doesn't close", hint));
         }
-        // Two stray quotes can have made rows a part of a cell.
-        for (number, text) in (self.line.number..).zip(text.split('\n')).skip(1) {
-            self.skipped.add(Line { number, text });
+        if text.contains('\n') {
+            self.skip_quoted_rows();
         }
         Ok(true)
+    }
+
+    /// Names the lines within cells that look like rows: two stray quotes can have made them a part of a cell.
+    fn skip_quoted_rows(&mut self) {
+        let lines = (self.line.number..).zip(self.line.text.split('\n')).skip(1);
+        let quoted = self.record.iter().flat_map(|cell| cell.split('\n').skip(1));
+        for (quoted, (number, text)) in quoted.zip(lines) {
+            let width = split(quoted, self.separator).count();
+            if width > 1 && (width >= self.record.len() || may_be_service(quoted)) {
+                self.skipped.add(Line { number, text }, false);
+            }
+        }
     }
 
     /// Whether two stray quotes join the start of one whole row to the end of another.
@@ -196,10 +184,17 @@ impl<'a> Reader<'a> {
         if is_drawing(text) || filled().next().is_none() {
             self.pass_drawing(text);
         } else if filled().map(normalized).eq(names.map(|name| normalized(name))) {
-            self.frame = Frame::None;
+            self.pass_row();
         } else if is_comment(self.cell(0)) {
+            if self.ignores_first_column && self.check_width().is_ok() && may_be_service(text) {
+                let what = format!(
+                    "may be a comment, or a service with {:?} in an ignored column",
+                    shortened(self.cell(0))
+                );
+                return Err(self.error(what, "remove the mark from this cell, or remove the line"));
+            }
             self.skipped.add_comment(self.line);
-        } else if text.len() <= MAX_HEADER_END && separator_of_header(text).is_some() {
+        } else if text.len() <= MAX_HEADER_END && separator_of(text).is_some() {
             let what = format!(
                 "is a header that differs from the one in line {}",
                 grouped(self.header_line)
@@ -207,20 +202,29 @@ impl<'a> Reader<'a> {
             return Err(self.error(what, "give all rows the same columns, below one header"));
         } else if self.is_outside_of_table(text) {
             self.check_end()?;
-            self.skipped.add(self.line);
+            self.skipped.add(self.line, false);
             self.frame = if self.frame == Frame::None { Frame::None } else { Frame::Closed };
         } else {
-            self.frame = if self.frame == Frame::None { Frame::None } else { Frame::BelowRow };
+            self.pass_row();
             return Ok(false);
         }
         Ok(true)
     }
 
+    fn pass_row(&mut self) {
+        if self.frame != Frame::None {
+            self.frame = Frame::BelowRow;
+        }
+    }
+
     /// A second border in a row begins another table.
     fn pass_drawing(&mut self, text: &str) {
-        if self.has_bars && text.starts_with(|letter| letter == '+' || is_box_drawing(letter)) {
+        let is_border = has_corner(text) || (self.frame != Frame::None && text.starts_with("|-"));
+        if self.has_bars && is_border {
             let is_open = matches!(self.frame, Frame::None | Frame::BelowRow);
             self.frame = if is_open { Frame::BelowBorder } else { Frame::Closed };
+        } else if self.frame == Frame::BelowBorder && text.starts_with('|') {
+            self.pass_row();
         }
     }
 
@@ -265,27 +269,4 @@ impl<'a> Reader<'a> {
         let found = plural(self.record.len() - 1, "separator");
         Err(self.error(format!("has {found}, but the header has {}", self.header.len() - 1), hint))
     }
-}
-
-/// If a line is a header, the separator that gives it the most known names.
-fn separator_of_header(line: &str) -> Option<u8> {
-    let names = |separator: &u8| known_names(split(line, *separator));
-    let best = SEPARATORS.into_iter().min_by_key(|separator| Reverse(names(separator)));
-    best.filter(|best| names(best).is_some())
-}
-
-/// Whether a line is a border, a code fence, or a row without any text.
-fn is_drawing(line: &str) -> bool {
-    line.chars()
-        .all(|letter| is_blank(letter) || is_box_drawing(letter) || "+-=|:,;_~`".contains(letter))
-}
-
-fn is_box_drawing(letter: char) -> bool {
-    ('\u{2500}'..='\u{257F}').contains(&letter)
-}
-
-/// Whether the first cell of a line makes it a comment. A spreadsheet's `#N/A` or `#REF!` doesn't.
-fn is_comment(cell: &str) -> bool {
-    let is_failed_formula = ["#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!"].contains(&cell);
-    !is_failed_formula && ["#", "//", "-- ", ";"].iter().any(|mark| cell.starts_with(mark))
 }

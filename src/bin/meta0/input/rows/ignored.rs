@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use meta0::Service;
-use meta0::parts::Unit;
+use meta0::input::Unit;
+use meta0::{Level, Location, Service};
 
-use super::columns::{is_place, normalized};
+use super::columns::{Meaning, is_filler, is_place, words};
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::first_names;
 
-const DOMAINS: &str = "zone az region country city building floor room hall row pod chassis domain";
+const DOMAINS: &str = "zone az region country city campus facility building floor room hall cage aisle \
+                       row pod enclosure chassis domain location";
 const STATES: &str = "status state health active enabled online available retired maintenance";
 const TYPES: &str = "role service type kind";
 const DISKS: &str = "size capacity disk volume ssd hdd storage total usable";
@@ -25,6 +26,8 @@ fn has(words: &str, word: &str) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Topic {
     Domain,
+    /// Something about the domains of a level, such as `Rack unit`.
+    Level(Level),
     State,
     Type,
     Size,
@@ -33,20 +36,40 @@ pub(super) enum Topic {
 impl Topic {
     /// The last word of a name decides, as in `Availability Zone`. `Zone ID` is a zone too.
     pub(super) fn of(name: &str) -> Option<Self> {
-        let plain_name = normalized(name);
-        let words = plain_name.split(|letter: char| !letter.is_alphabetic());
-        let words: Vec<_> = words.filter(|word| !["", "id", "name"].contains(word)).collect();
+        let words = words(name);
+        let words =
+            words.iter().flat_map(|word| word.split(|letter: char| !letter.is_alphabetic()));
+        let words: Vec<_> = words.filter(|word| !word.is_empty() && !is_filler(word)).collect();
         let last_word = words.last()?;
-        let is_about_disks = |word: &&str| has(DISKS, word) || Unit::in_name(word).is_some();
-        if is_place(name) || has(DOMAINS, last_word) {
+        // `GiB` is one word.
+        let plain_name = name.to_lowercase();
+        let mut plain_words = plain_name.split(|letter: char| !letter.is_alphabetic());
+        let is_about_disks =
+            |word: &str| word.is_empty() || has(DISKS, word) || Unit::in_name(word).is_some();
+        let pairs = words.array_windows().map(|[first, second]| format!("{first}{second}"));
+        let level = words
+            .iter()
+            .find_map(|word| level_named(word))
+            .or_else(|| pairs.into_iter().find_map(|pair| level_named(&pair)));
+        if is_place(name) || has(DOMAINS, last_word) || level_named(last_word).is_some() {
             Some(Self::Domain)
         } else if has(STATES, last_word) {
             Some(Self::State)
         } else if has(TYPES, last_word) {
             Some(Self::Type)
+        } else if plain_words.all(is_about_disks) && !name.contains('%') {
+            Some(Self::Size)
         } else {
-            (words.iter().all(is_about_disks) && !name.contains('%')).then_some(Self::Size)
+            level.map(Self::Level)
         }
+    }
+}
+
+/// The level of a site, rack or host that a word names.
+fn level_named(word: &str) -> Option<Level> {
+    match Meaning::of_letters(word)? {
+        Meaning::Part(level) if level != Level::Volume => Some(level),
+        _ => None,
     }
 }
 
@@ -60,6 +83,10 @@ pub(super) fn warning<'c>(
     let values: BTreeSet<_> =
         cells.iter().map(|(_, cell)| shortened(cell).to_lowercase()).collect();
     let differs = values.len() > 1;
+    let lacks = |level| {
+        let mut parts = services.iter().map(|service| service.location().token(level));
+        parts.all(|part| part.is_none_or(|name| name == Location::ONLY_RACK))
+    };
     let move_hint = if is_place(name) {
         "remove the column location, or the other column with this meaning, so that this one counts"
     } else {
@@ -68,6 +95,9 @@ pub(super) fn warning<'c>(
     };
     let (subject, hint) = match Topic::of(name)? {
         Topic::Domain if differs && !is_in_locations(cells) => ("a location", move_hint),
+        Topic::Level(level) if differs && lacks(level) && !is_in_locations(cells) => {
+            ("a location", move_hint)
+        }
         Topic::State if differs || values.iter().any(|value| has(BAD_STATES, value)) => {
             ("a state", "replace it with a column up, which is false for services that are down")
         }

@@ -6,6 +6,7 @@
 mod cells;
 mod columns;
 mod grammar;
+mod header;
 mod ignored;
 mod service;
 mod sheet;
@@ -13,7 +14,7 @@ mod skipped;
 
 use std::borrow::Cow;
 
-use meta0::parts::{InputError, ListOptions, ServiceList, ServiceListError};
+use meta0::input::{InputError, ListOptions, ServiceList, ServiceListError};
 
 use self::grammar::Reader;
 use self::sheet::Sheet;
@@ -26,6 +27,8 @@ pub(crate) struct Facts {
     pub(crate) notes: Vec<Note>,
     /// The other columns that have different sizes.
     pub(crate) size_columns: Vec<String>,
+    /// Whether a line below the header is skipped that may have been a service.
+    pub(crate) has_skipped_rows: bool,
 }
 
 /// Why rows can't be read.
@@ -63,7 +66,9 @@ pub(super) fn read(
     let sheet = Sheet::read(&mut reader, &ahead.into_blank_places()?, options)?;
     let services = sheet.services(options)?;
 
-    let mut facts = Facts { notes: reader.skipped.into_notes(), ..Facts::default() };
+    let has_skipped_rows = reader.skipped.has_rows;
+    let mut facts =
+        Facts { notes: reader.skipped.into_notes(), has_skipped_rows, ..Facts::default() };
     sheet.describe(&services, &mut facts);
     Ok(Some((services, facts)))
 }

@@ -4,7 +4,7 @@ use itertools::Itertools;
 use meta0::{Level, Location};
 
 use super::RowsError;
-use super::cells::{host_and_port, is_host};
+use super::cells::{host_and_port, is_failed_formula, is_host, is_nothing};
 use super::columns::{Columns, Meaning};
 use super::grammar::Reader;
 use crate::input::{DAMAGED, SAVE_AS_UTF8, shortened};
@@ -15,7 +15,13 @@ pub(super) struct Row<'r>(pub(super) &'r Reader<'r>, pub(super) &'r Columns);
 impl Row<'_> {
     /// The cell in a column, unless it stands for an absent value.
     pub(super) fn cell(&self, meaning: Meaning) -> Option<&str> {
-        Some(self.0.cell(*self.1.used.get(&meaning)?)).filter(|cell| !["", "n/a"].contains(cell))
+        Some(self.0.cell(*self.1.used.get(&meaning)?)).filter(|cell| !is_nothing(cell))
+    }
+
+    /// Whether the row has a whole location, or two of its parts. A title has fewer.
+    pub(super) fn is_located(&self) -> bool {
+        let parts = self.1.levels().filter_map(|level| self.cell(Meaning::Part(level)));
+        parts.count() > 1 || self.cell(Meaning::Location).is_some_and(|cell| cell.contains('.'))
     }
 
     /// Fails if a cell that is used may differ from what its author has written.
@@ -30,6 +36,8 @@ impl Row<'_> {
                 ("bytes that are not UTF-8", SAVE_AS_UTF8)
             } else if cell.contains(char::is_control) {
                 ("a line break or a control character", "remove this character")
+            } else if is_failed_formula(cell) {
+                ("the error of a formula", "write the value into this cell")
             } else if cell.contains(" # ") {
                 ("a comment", "put the comment on a line of its own")
             } else if cell.is_empty() && is_never_blank && columns.is_from_openio && reader.has_bars

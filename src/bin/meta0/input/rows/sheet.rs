@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::Service;
-use meta0::parts::{Limit, ListOptions, ServiceList, ServiceListError, Size};
+use meta0::input::{Limit, ListOptions, ServiceList, ServiceListError, Size};
 
-use super::cells::{host_and_port, is_address, is_placeholder};
+use super::cells::{host_and_port, is_address};
 use super::columns::{Columns, HOST, Meaning, normalized};
 use super::grammar::Reader;
 use super::ignored::{self, Topic};
 use super::service::Row;
-use super::skipped::{MAX_NAMES, named_lines};
+use super::skipped::MAX_NAMES;
 use super::{Facts, RowsError};
 use crate::input::shortened;
 use crate::text::note::Note;
@@ -65,11 +65,17 @@ impl Sheet {
             }
         }
 
+        // The first cell of a table with bars at its ends is outside of its columns.
+        let is_margin = reader.has_bars && names[0].is_empty();
+        reader.ignores_first_column = !is_margin && !columns.used.values().contains(&0);
+
         let (header_line, entries, other_types) = (reader.header_line, Vec::new(), Vec::new());
         let mut sheet = Self { names, header_line, columns, kept, ignored, entries, other_types };
         while reader.next_row()? {
             if !sheet.add(reader)? {
-                reader.skipped.add(reader.line);
+                let is_located = Row(reader, &sheet.columns).is_located();
+                reader.skipped.add(reader.line, is_located);
+                reader.skipped.has_rows = true;
             }
             let size = Limit::Services.check(sheet.entries.len());
             size.map_err(|limit| RowsError::Service(reader.line.number, limit.into()))?;
@@ -98,6 +104,11 @@ impl Sheet {
                 let what = format!("has an address in the ignored column {}", self.label(index));
                 return Err(reader.error(what, "rename this column to address, or remove it"));
             }
+        }
+        let last = self.names.len() - 1;
+        if reader.is_double() && self.ignored.contains(&last) && !reader.cell(last).is_empty() {
+            let hint = "put each service on a line of its own, with the separators of the header";
+            return Err(reader.error("has the separators of two rows", hint));
         }
         let address = row.address(stated)?;
         let location = row.location(&address)?;
@@ -173,13 +184,6 @@ impl Sheet {
     /// Says where the locations are from, and what is ignored.
     pub(super) fn describe(&self, list: &ServiceList, facts: &mut Facts) {
         let services = list.services();
-        let is_unplaced = |entry: &&Entry| entry.location.split_terminator('.').any(is_placeholder);
-        let lines = self.entries.iter().filter(is_unplaced).map(|entry| entry.line).collect_vec();
-        if (1..self.entries.len()).contains(&lines.len()) {
-            let lines = named_lines(&lines);
-            let text = format!("a placeholder in the location counts as a failure domain: {lines}");
-            facts.notes.push(Note::with_hint("columns", text, "write the real location").warning());
-        }
 
         let weights = self.place_of(list.size_key().unwrap_or("weight"));
         let differs = |place| !self.cells(place).all_equal();

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use super::cells::{Line, SEPARATORS, is_address, split};
+use super::cells::{Line, SEPARATORS, may_be_service};
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::first_n;
@@ -17,11 +17,16 @@ pub(super) struct Skipped<'a> {
     /// The other lines above the header. They are part of the summary.
     titles: Vec<Line<'a>>,
     remarks: Vec<Line<'a>>,
+    /// Whether a line below the header may have been a service.
+    pub(super) has_rows: bool,
 }
 
 impl<'a> Skipped<'a> {
-    pub(super) fn add(&mut self, line: Line<'a>) {
-        if may_be_service(line.text) { &mut self.doubtful } else { &mut self.remarks }.push(line);
+    /// Adds a line below the header. One that `is_whole` has all that a service needs, except its address.
+    pub(super) fn add(&mut self, line: Line<'a>, is_whole: bool) {
+        let is_doubtful = is_whole || may_be_service(line.text);
+        self.has_rows |= is_doubtful;
+        if is_doubtful { &mut self.doubtful } else { &mut self.remarks }.push(line);
     }
 
     pub(super) fn add_title(&mut self, line: Line<'a>) {
@@ -33,7 +38,8 @@ impl<'a> Skipped<'a> {
     pub(super) fn add_comment(&mut self, line: Line<'a>) {
         let first_cell = line.text.split(SEPARATORS.map(char::from)).next().unwrap_or_default();
         let is_number = first_cell.trim_start_matches('#').parse::<u64>().is_ok();
-        if is_number { self.add(line) } else { self.add_remark(line) }
+        self.has_rows |= may_be_service(line.text.trim_start_matches(['#', '/', '-', ';', ' ']));
+        if is_number { self.add(line, false) } else { self.add_remark(line) }
     }
 
     pub(super) fn add_remark(&mut self, line: Line<'a>) {
@@ -50,15 +56,6 @@ impl<'a> Skipped<'a> {
     }
 }
 
-/// Whether a line has a cell with an address, or several cells of which one can be a service's port.
-fn may_be_service(line: &str) -> bool {
-    let is_port = |cell: &str| cell != line && cell.parse().is_ok_and(|port: u16| port >= 1024);
-    SEPARATORS
-        .into_iter()
-        .flat_map(|separator| split(line, separator))
-        .any(|cell| is_address(cell) || is_port(cell))
-}
-
 /// Names skipped lines, and shows the first. `None` if there is none.
 fn text(mut lines: Vec<Line<'_>>, caveat: &str) -> Option<String> {
     lines.sort_unstable_by_key(|line| line.number);
@@ -71,7 +68,7 @@ fn text(mut lines: Vec<Line<'_>>, caveat: &str) -> Option<String> {
 }
 
 /// `line 3`, or `lines 3, 7-9`.
-pub(super) fn named_lines(ascending: &[usize]) -> String {
+fn named_lines(ascending: &[usize]) -> String {
     let runs = ascending.chunk_by(|above, below| above + 1 == *below);
     let range = |run: &[usize]| run.first().into_iter().chain(run.last()).dedup().join("-");
     let noun = if ascending.len() == 1 { "line" } else { "lines" };

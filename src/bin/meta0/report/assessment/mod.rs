@@ -6,7 +6,7 @@ mod head;
 use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
-use meta0::parts::Naming;
+use meta0::input::Naming;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review};
 use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};

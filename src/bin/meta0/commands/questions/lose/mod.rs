@@ -6,10 +6,11 @@ mod restart;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use meta0::files::Setup;
-use meta0::parts::LoadLevel;
-use meta0::parts::{Naming, ServiceIndex};
+use meta0::input::Naming;
+use meta0::parts::ServiceIndex;
 use meta0::questions::{Harm, Loss, LossOptions, RollingRestart, WorstOptions};
 use meta0::review::{self, Setting, Wish};
+use meta0::rules::LoadLevel;
 use meta0::{CheckOptions, DeadBases, Level, PrefixMapping, Rules, Topology};
 use serde::Serialize;
 
