@@ -161,7 +161,7 @@ fn a_wrong_list_or_service_changes_nothing() {
         (b"+------+\n| Name |".to_vec(), "table"),
         (format!("photos 3 {first}").into_bytes(), "-c CID"),
         (format!("OTHER|{first}").into_bytes(), "namespace is OTHER"),
-        (vec![b'a'; 5000], "longer than"),
+        (vec![b'a'; 5000], "limit of 4,096 bytes"),
         (b"\x1F\x8B\x08".to_vec(), "line 1"),
     ] {
         lab.write("list", bytes);
