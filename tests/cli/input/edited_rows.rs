@@ -236,18 +236,23 @@ enum Ambiguity {
     OtherHeader,
     /// The start of a line can look like a whole row.
     Truncated,
+    /// Two stray quotes in a line without its break make a row the text of a cell.
+    Quoted,
 }
 
 /// How damage can have given a line another meaning.
-fn ambiguity(lines: &[Line], place: usize) -> Option<Ambiguity> {
+fn ambiguity(lines: &[Line], skipped: &BTreeSet<usize>, place: usize) -> Option<Ambiguity> {
     let line = &lines[place];
+    let mut read = (1..).zip(&lines[..place]).filter(|(number, _)| !skipped.contains(number));
     let header =
-        lines[..place].iter().find(|above| above.is_header).and_then(|header| header.list.as_ref());
+        read.find(|(_, above)| above.is_header).and_then(|(_, header)| header.list.as_ref());
     let is_below_other_header = header.zip(line.list.as_ref()).is_some_and(|(other, own)| {
         other.separator == own.separator && other.columns != own.columns
     });
     if line.is_cut {
         Some(Ambiguity::Truncated)
+    } else if line.joined.is_some() && line.text.matches('"').count() == 2 {
+        Some(Ambiguity::Quoted)
     } else {
         is_below_other_header.then_some(Ambiguity::OtherHeader)
     }
@@ -284,7 +289,7 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
     let mut possible = Vec::new();
     let mut needed = BTreeSet::new();
     for (number, line) in (1..).zip(lines).filter(|(number, _)| !skipped.contains(number)) {
-        let ambiguity = ambiguity(lines, number - 1);
+        let ambiguity = ambiguity(lines, &skipped, number - 1);
         possible.extend(ambiguity.map(|ambiguity| (ambiguity, &line.text)));
         for address in line.intact.iter().chain(&line.joined) {
             others.remove(address.as_str());
@@ -311,11 +316,14 @@ fn assert_has_racks(report: &Value, lines: &[Line]) {
     }
     let text = lines.iter().map(|line| &line.text).join("\n");
     let found = services(&report["after"]);
+    let skipped = skipped_lines(report);
     let mut racks = BTreeSet::new();
     for (place, line) in lines.iter().enumerate() {
         let service = line.intact.as_ref().and_then(|address| found.get(address.as_str()));
         let has_rack = line.lacks_rack || line.text.contains("r1");
-        if let Some(service) = service.filter(|_| has_rack && ambiguity(lines, place).is_none()) {
+        if let Some(service) =
+            service.filter(|_| has_rack && ambiguity(lines, &skipped, place).is_none())
+        {
             let location = service["location"].as_str().unwrap();
             assert!(line.lacks_rack || location.starts_with("east.r1."), "{location}:\n{text}");
             racks.insert(location.split('.').nth(1));
@@ -364,6 +372,7 @@ fn damage_that_leaves_valid_rows_goes_unnoticed() {
         (Ambiguity::OtherHeader, "ip,port,host\nh2,6110,node2", "h2:6110"),
         (Ambiguity::OtherHeader, "#ip,port,host\nh2,6110,node2", "h2:6110"),
         (Ambiguity::Truncated, "note,address\n,node1:61", "node1:61"),
+        (Ambiguity::Quoted, "address,model\na:1,\"b:1,\"", "a:1"),
         (Ambiguity::Truncated, "note,address\nnote,addres", "addres"),
     ] {
         let (report, _) = read(text);

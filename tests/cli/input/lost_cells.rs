@@ -162,6 +162,8 @@ fn a_header_needs_a_row_below_it() {
         assert_is_clean_list(&format!("{above}\n{}", with_header(HEADER)));
     }
     assert_is_clean_list(&with_header(&format!("{HEADER}\n# ip, port are from the CMDB")));
+    let two_headers = with_header(&format!("{HEADER}\nTicket,IP,Port,Model,Host"));
+    assert!(refusal(&two_headers).contains("line 2 is a header that differs"));
 }
 
 #[test]

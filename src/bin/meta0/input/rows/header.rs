@@ -7,7 +7,7 @@ use super::RowsError;
 use super::cells::{
     Line, SEPARATORS, has_corner, is_blank, is_comment, is_drawing, may_be_service, split,
 };
-use super::columns::known_names;
+use super::columns::{Meaning, known_names};
 use super::skipped::Skipped;
 use crate::text::words::grouped;
 
@@ -44,7 +44,7 @@ impl<'a> Header<'a> {
                 let whole = with_quoted_lines(line.text, rest, MAX_HEADER_END - start);
                 match separator_of(whole).or_else(|| separator_of(line.text)) {
                     Some(separator)
-                        if found.as_ref().is_none_or(|old| old.yields_to(line.text)) =>
+                        if found.as_ref().is_none_or(|old| old.yields_to(line.text, separator)) =>
                     {
                         let above =
                             lines.last().map_or("", |above| above.text.trim_matches(is_blank));
@@ -70,9 +70,18 @@ impl<'a> Header<'a> {
     }
 
     /// Whether a later line with names of columns takes the place of this one. A comment on a header doesn't.
-    fn yields_to(&self, later: &str) -> bool {
+    fn yields_to(&self, later: &str, separator: u8) -> bool {
         let is_comment = |line: &str| is_comment(line.trim_start_matches(is_blank));
-        later != self.line.text && (is_comment(self.line.text) || !is_comment(later))
+        if is_comment(self.line.text) {
+            return later != self.line.text;
+        }
+        // If the rows fit both lines, only a sentence yields. Otherwise they may be read by the wrong names.
+        let mut cells = split(self.line.text, self.separator);
+        let has_same_shape =
+            separator == self.separator && cells.clone().count() == split(later, separator).count();
+        let first = cells.next().unwrap_or_default();
+        let is_sentence = first.contains(' ') && Meaning::of_any(first).is_none();
+        !is_comment(later) && later != self.line.text && (is_sentence || !has_same_shape)
     }
 
     /// Whether a line can be a row below this header, or a row that was made a comment.
