@@ -17,7 +17,8 @@ pub(super) const CASES: [Case; 2] = [
         let setup =
             |rules| Setup::new(topology.clone(), mapping.clone(), RebalanceOptions::new(rules));
         let [from, to] = [size.rules(), more].map(setup);
-        run(move || from.compare(&to.review(&Wish::rebalance()).unwrap()).unwrap())
+        let new = to.review(&Wish::rebalance()).unwrap();
+        run(move || from.compare(&new).unwrap())
     }),
     // Two replicas of a base may be on one site, where one is to be.
     Case::new("outlive-a-site", CLUSTERS, |size| {

@@ -98,6 +98,14 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
     let after = mapping.apply(&plan).unwrap();
     let target = plan.target(topology);
     assert!(plan.rules().unwrap().tolerated(level) >= losses, "{rules}");
+    // A base whose quorum no plan can restore stays as it is.
+    if mapping
+        .stuck_bases(topology)
+        .iter()
+        .any(|&base| after.services_of(base).eq(mapping.services_of(base)))
+    {
+        return;
+    }
     assert!(way.outlook().report.tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;

@@ -316,7 +316,11 @@ fn no_concern_stops_a_step_that_is_documented_not_to() {
     let harmless = variants.map(|rest| rest.split(',').next().unwrap().trim()).collect_vec();
     assert!(harmless.contains(&"Load"), "{harmless:?}");
     for_all_outcomes(|_, outcome| {
-        for warning in outcome.iter().flat_map(|review| review.warnings()) {
+        for warning in outcome
+            .iter()
+            .flat_map(|review| &review.drawbacks)
+            .filter(|drawback| drawback.is_warning)
+        {
             assert!(!harmless.contains(&&*format!("{:?}", warning.concern)), "{warning}");
         }
     });
