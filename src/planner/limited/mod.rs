@@ -14,8 +14,8 @@
 //! 2. Take a [`portion`] of the complete plan. Usually no plan does more. Otherwise, the next steps
 //!    [`search`] for other moves, which are used if they are [better](Problem::is_better).
 //! 3. Choose a set of repairs, and let a flow make room for it ([`repair`]). The set has all
-//!    repairs or the cheapest ones, if they fit. Otherwise, prices for loads and moves [`select`]
-//!    it.
+//!    repairs or the cheapest ones, if they fit. Otherwise, further moves make room.
+//!    If bases stay in danger, prices for loads and moves [`select`] the set.
 //! 4. Spend the remaining moves on the loads ([`Draft::take_cheapest_paths`]).
 //! 5. If moves are still left, make the single moves that are [`harmless`] and help.
 //! 6. If something is held and bases stay invalid, repeat steps 3 to 5 with wider bounds for the

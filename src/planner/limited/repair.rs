@@ -2,7 +2,8 @@
 //!
 //! For a given set of repairs, the fewest moves that keep the loads within their bounds are a flow.
 //! So the hard part is the choice of the set. The cheapest repairs are the best set if they need no
-//! other moves. Otherwise, prices [`select`] a set.
+//! other moves. Otherwise, further moves make room. If bases stay in danger, prices
+//! [`select`] a set.
 //!
 //! Repairs are made in *batches*. If the flow fails for a batch, it shows which services are too
 //! full, and the repairs that fill them are undone. After each batch, all loads are within their
@@ -71,6 +72,10 @@ impl Aim {
         let levels: BTreeSet<_> = draft.endangered().filter_map(|base| base.confinement).collect();
         aims.extend(levels.into_iter().rev().map(Self::SecondDomain));
         aims
+    }
+
+    const fn is_against_danger(self) -> bool {
+        matches!(self, Self::Quorum | Self::Up { .. } | Self::SecondDomain(_))
     }
 
     /// The number of moves that a base should have; `None` if the aim is not about this base.
@@ -161,27 +166,41 @@ fn repair_most(draft: &mut Draft<'_>, aim: Aim) -> bool {
     let start = draft.snapshot();
     repair_in_order(draft, cheapest, affordable.len(), ExtraMoves::Forbidden);
     repair_singly(draft, aim);
-    let first_progress = Progress::of(draft, &wanted);
-    if first_progress.repairs >= affordable.len() {
+    let progress = Progress::of(draft, &wanted);
+    if progress.repairs >= affordable.len() {
         // If fewer moves are left, more expensive repairs have replaced cheap ones without room.
-        return first_progress.moves_left == spare_moves;
+        return progress.moves_left == spare_moves;
     }
 
-    // Then spend moves on room. If many repairs are missing, start again with a better selection.
-    let first_try = draft.snapshot();
-    let missing = affordable.len() - first_progress.repairs;
-    let selection = if missing > affordable.len() / PRECISION {
-        draft.restore(start);
-        select(draft, &wanted)
-    } else {
-        Selection { repairs: aim.pending(draft), count: missing }
-    };
-    repair_in_order(draft, &selection.repairs, selection.count, ExtraMoves::Allowed);
-    repair_singly(draft, aim);
-    if Progress::of(draft, &wanted) <= first_progress {
-        draft.restore(first_try);
+    // Then spend moves on room.
+    keep_if_better(draft, &wanted, |draft| {
+        let missing = affordable.len() - progress.repairs;
+        repair_in_order(draft, &aim.pending(draft), missing, ExtraMoves::Allowed);
+        repair_singly(draft, aim);
+    });
+
+    // If many bases stay in danger, start again with a selection, in which other repairs make room. For
+    // validity, this would gain under 1 %, and take a third of the time.
+    let missing = affordable.len().saturating_sub(Progress::of(draft, &wanted).repairs);
+    if aim.is_against_danger() && missing > affordable.len() / PRECISION {
+        keep_if_better(draft, &wanted, |draft| {
+            draft.restore(start);
+            let Selection { repairs, count } = select(draft, &wanted);
+            repair_in_order(draft, &repairs, count, ExtraMoves::Allowed);
+            repair_singly(draft, aim);
+        });
     }
     false
+}
+
+/// Changes a draft, unless this brings no progress with the `wanted` repairs.
+fn keep_if_better(draft: &mut Draft<'_>, wanted: &[Repair], change: impl FnOnce(&mut Draft<'_>)) {
+    let progress = Progress::of(draft, wanted);
+    let before = draft.snapshot();
+    change(draft);
+    if Progress::of(draft, wanted) <= progress {
+        draft.restore(before);
+    }
 }
 
 /// Gives `moves` moves to the bases that need more, as far as there are moves and room.

@@ -7,10 +7,14 @@
 use super::{Draft, cap_kinds};
 use crate::planner::flow::CapKind;
 use crate::planner::limited::fullest::Fullest;
+use crate::planner::limited::invalid::InvalidBase;
 use crate::util::Place;
 
 /// A search is not repeated if the bounds have allowed at most one in this many of the wanted paths.
 const MIN_YIELD: usize = 1024;
+
+/// The same for the loads beside invalid bases. The next plan changes these loads again.
+const MIN_YIELD_BESIDE_INVALID: usize = 64;
 
 /// Where paths should bring the loads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -116,7 +120,7 @@ impl Draft<'_> {
 
     /// Takes paths along the layers of the last search. Returns whether another search is useful.
     fn take_found_paths(&mut self, target: Target, price: usize) -> bool {
-        let Self { solver, loads, moves_left, .. } = self;
+        let Self { solver, loads, moves_left, invalid, .. } = self;
         let max_paths = moves_left.checked_div(price).unwrap_or(usize::MAX);
         let mut has_rejected = false;
         let paths = solver.take_paths(max_paths, |path| {
@@ -130,8 +134,15 @@ impl Draft<'_> {
         });
         *moves_left -= paths * price;
 
-        let wanted = if has_rejected { solver.tree.total_excess().min(max_paths) } else { 0 };
-        paths > wanted / MIN_YIELD
+        let wanted = solver.tree.total_excess().min(max_paths);
+        // Other searches under the rules go on. A higher price needs this, and so do loads that wider
+        // bounds have let rise.
+        let may_stop = has_rejected || solver.cap_kind != CapKind::Rules;
+        let is_invalid = |base: &InvalidBase| !base.has_moves(base.needed);
+        if may_stop && target == Target::Bands && invalid.iter().any(is_invalid) {
+            return paths > wanted / MIN_YIELD_BESIDE_INVALID;
+        }
+        paths > if has_rejected { wanted / MIN_YIELD } else { 0 }
     }
 
     /// Raises the potentials until a further arc is tight, and returns the new price of a path.
