@@ -103,7 +103,7 @@ impl Setup {
     /// let comparison = three.compare(&four.review(&review::Wish::rebalance())?)?;
     /// assert_eq!(comparison.from.map(|outlook| outlook.plan.moves()), Some(0));
     /// assert_eq!(comparison.to.plan.moves(), 16);
-    /// # Ok::<(), meta0::AnyError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
         self.require_own_topology()?;
