@@ -23,7 +23,7 @@ use crate::proxy::AnswerError;
 #[cfg(feature = "review")]
 use crate::questions::ScenarioError;
 #[cfg(feature = "review")]
-use crate::review::{Objection, Refusal};
+use crate::review::{Objection, Refusal, ReviewError};
 #[cfg(feature = "run")]
 use crate::run::RunError;
 #[cfg(feature = "run")]
@@ -104,6 +104,9 @@ pub enum AnyError {
     Replace(#[from] ReplaceError),
     /// A [`RestError`].
     Rest(#[from] RestError),
+    /// A [`ReviewError`].
+    #[cfg(feature = "review")]
+    Review(#[from] ReviewError),
     /// A [`RulesError`].
     Rules(#[from] RulesError),
     /// A [`DegradationError`].

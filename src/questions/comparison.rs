@@ -103,7 +103,7 @@ impl Setup {
     /// let comparison = three.compare(&four.review(&review::Wish::rebalance())?)?;
     /// assert_eq!(comparison.from.map(|outlook| outlook.plan.moves()), Some(0));
     /// assert_eq!(comparison.to.plan.moves(), 16);
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
         self.require_own_topology()?;
