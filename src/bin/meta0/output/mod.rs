@@ -350,7 +350,7 @@ fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
 }
 
 /// Fails if there was an interrupt.
-fn fail_if_interrupted() -> Result<(), Failure> {
+pub(crate) fn fail_if_interrupted() -> Result<(), Failure> {
     match interrupt() {
         Some(signal) => Err(Failure::interrupted(signal, "interrupted: no file was written")),
         None => Ok(()),

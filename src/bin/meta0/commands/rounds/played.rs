@@ -16,7 +16,7 @@ use tempfile::SpooledTempFile;
 use crate::args::{Format, PageArgs, ReportArgs};
 use crate::cluster::topology::named_levels;
 use crate::failure::Failure;
-use crate::output::{StagedFolder, cant_write, is_quiet};
+use crate::output::{StagedFolder, cant_write, fail_if_interrupted, is_quiet};
 use crate::report::{Miniature, RoomChange, Snapshot};
 use crate::text::note::Note;
 
@@ -80,6 +80,8 @@ pub(super) fn play(
         where_to_buy: Vec::new(),
     };
     for (place, (round, file)) in rounds.iter().zip(files).enumerate() {
+        // Beside a staged folder, a signal doesn't end the program by itself.
+        fail_if_interrupted()?;
         let name = file.title(place);
         let failed = |error| Failure::because(&name, &error);
         let (outcome, refused) = scenario.play_or_skip_plans(round).map_err(failed)?;
