@@ -30,7 +30,7 @@ pub(crate) fn slip_remedy(warning: &Drawback, cluster: &Topology) -> String {
         Some(Slip::NoLevel(level)) => level_remedy(cluster, *level),
         Some(Slip::Placeholder(level)) => {
             format!(
-                "write the real {level} of these services, or they can share it with another replica"
+                "write the real {level} of these services. Until then, it can get several replicas of a base"
             )
         }
         Some(Slip::MisspelledSite { small, large }) => {

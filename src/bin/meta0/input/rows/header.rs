@@ -42,19 +42,15 @@ impl<'a> Header<'a> {
             // The further lines of a header belong to it.
             if start >= joined_end {
                 let whole = with_quoted_lines(line.text, rest, MAX_HEADER_END - start);
-                match separator_of(whole).or_else(|| separator_of(line.text)) {
-                    Some(separator)
-                        if found.as_ref().is_none_or(|old| old.yields_to(line.text, separator)) =>
-                    {
-                        let above =
-                            lines.last().map_or("", |above| above.text.trim_matches(is_blank));
-                        let is_framed =
-                            is_drawing(above) && (has_corner(above) || above.starts_with("|-"));
-                        found = Some(Self { line, rest, separator, is_framed });
-                        joined_end = start + whole.len();
-                    }
-                    _ if found.as_ref().is_some_and(|header| header.has_row(line.text)) => break,
-                    _ => {}
+                let separator = separator_of(whole).or_else(|| separator_of(line.text));
+                if let Some(separator) = separator
+                    && found.as_ref().is_none_or(|old| old.yields_to(line.text, separator))
+                {
+                    let is_framed = lines.last().is_some_and(|above| is_top_border(above.text));
+                    found = Some(Self { line, rest, separator, is_framed });
+                    joined_end = start + whole.len();
+                } else if found.as_ref().is_some_and(|header| header.has_row(line.text)) {
+                    break;
                 }
             }
             lines.push(line);
@@ -75,7 +71,8 @@ impl<'a> Header<'a> {
         if is_comment(self.line.text) {
             return later != self.line.text;
         }
-        // If the rows fit both lines, only a sentence yields. Otherwise they may be read by the wrong names.
+        // Rows that fit both lines could be read by the wrong names. So this line then yields only if it
+        // begins like a title or a prompt.
         let mut cells = split(self.line.text, self.separator);
         let has_same_shape =
             separator == self.separator && cells.clone().count() == split(later, separator).count();
@@ -90,6 +87,11 @@ impl<'a> Header<'a> {
         let is_text = !is_drawing(line) && !is_comment(line.trim_start_matches(is_blank));
         may_be_service(line) || (is_text && width(line) >= width(self.line.text))
     }
+}
+
+fn is_top_border(line: &str) -> bool {
+    let line = line.trim_matches(is_blank);
+    is_drawing(line) && (has_corner(line) || line.starts_with("|-"))
 }
 
 /// The line at the start of `rest`, with the further lines of its cells in quotes, within `max_len` bytes.

@@ -41,28 +41,35 @@ impl Topic {
             words.iter().flat_map(|word| word.split(|letter: char| !letter.is_alphabetic()));
         let words: Vec<_> = words.filter(|word| !word.is_empty() && !is_filler(word)).collect();
         let last_word = words.last()?;
-        // `GiB` is one word.
-        let plain_name = name.to_lowercase();
-        let mut plain_words = plain_name.split(|letter: char| !letter.is_alphabetic());
-        let is_about_disks =
-            |word: &str| word.is_empty() || has(DISKS, word) || Unit::in_name(word).is_some();
-        let pairs = words.array_windows().map(|[first, second]| format!("{first}{second}"));
-        let level = words
-            .iter()
-            .find_map(|word| level_named(word))
-            .or_else(|| pairs.into_iter().find_map(|pair| level_named(&pair)));
         if is_place(name) || has(DOMAINS, last_word) || level_named(last_word).is_some() {
             Some(Self::Domain)
         } else if has(STATES, last_word) {
             Some(Self::State)
         } else if has(TYPES, last_word) {
             Some(Self::Type)
-        } else if plain_words.all(is_about_disks) && !name.contains('%') {
+        } else if is_about_disks(name) {
             Some(Self::Size)
         } else {
-            level.map(Self::Level)
+            level_among(&words).map(Self::Level)
         }
     }
+}
+
+/// Whether a name has only words about disks, and units.
+fn is_about_disks(name: &str) -> bool {
+    // `words` would split `GiB` in two.
+    let name = name.to_lowercase();
+    let mut words =
+        name.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty());
+    !name.contains('%') && words.all(|word| has(DISKS, word) || Unit::in_name(word).is_some())
+}
+
+/// The level that one of the words names, or two of them together, as in `data center`.
+fn level_among(words: &[&str]) -> Option<Level> {
+    if let Some(level) = words.iter().find_map(|word| level_named(word)) {
+        return Some(level);
+    }
+    words.windows(2).find_map(|pair| level_named(&pair.concat()))
 }
 
 /// The level of a site, rack or host that a word names.
