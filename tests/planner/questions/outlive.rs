@@ -120,6 +120,19 @@ fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16
     assert!(report.is_clean(), "{report}");
 }
 
+/// One of four replicas is up, so no run can change the base.
+#[test]
+fn a_way_leaves_a_stuck_base_as_it_is() {
+    let cluster = topology("a=r0.h1.v0");
+    let mapping = filled(0, &["a", "x", "y", "z"], "");
+    assert_eq!(mapping.stuck_bases(&cluster).len(), 1);
+    let options = rebalancing(notation::rules(1, 1));
+    let ways = mapping.ways_to_outlive(&cluster, Level::Volume, 1, &options).unwrap();
+    let outlook = ways[0].outlook();
+    assert!(outlook.plan.is_empty());
+    assert_eq!(outlook.report.tolerated(Level::Volume), None);
+}
+
 /// Whether each base keeps its quorum after each loss of so many domains.
 fn outlives(mapping: &PrefixMapping, topology: &Topology, level: Level, losses: u16) -> bool {
     let domain_of = |name: &str| topology.domain_of(level, topology.find(name).unwrap()).unwrap();
