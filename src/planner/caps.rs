@@ -325,6 +325,15 @@ impl Floors {
         large.find(|domain| domain.count_in(row) < domain.cap.into()).copied()
     }
 
+    /// Whether a domain has a floor, and a row has no more replicas there.
+    #[inline]
+    pub(crate) fn is_at_floor(levels: &[Self], row: &[Place], domain: CappedDomain) -> bool {
+        let mut large = levels.iter().flat_map(|level| &level.large);
+        large.any(|floor| {
+            floor.interval() == domain.interval() && floor.count_in(row) <= floor.cap.into()
+        })
+    }
+
     /// The cell whose replica should move to a domain in which the row is below the floor. `choose`
     /// selects one among the places that pass a test.
     ///

@@ -44,6 +44,8 @@ pub(crate) struct Task<'a> {
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
     pub(super) floors: Vec<Floors>,
+    /// The number of the host of each place. Empty if there are no floors.
+    pub(super) hosts: Vec<u16>,
     /// Whether each base keeps a replica that is down. Empty if none does, and in a decommission,
     /// which has no choice of bases.
     pub(super) waiting: Vec<bool>,
@@ -125,6 +127,7 @@ impl<'a> Task<'a> {
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
+            hosts: if floors.is_empty() { Vec::new() } else { host_numbers(&topology) },
             waiting: waiting_bases(&mapping, &ids, &roles, &caps),
             floors,
             goal,
@@ -320,4 +323,13 @@ fn waiting_bases(
         waiting[base] = true;
     }
     waiting
+}
+
+/// The number of the host of each place.
+fn host_numbers(topology: &Topology) -> Vec<u16> {
+    let mut numbers = Vec::with_capacity(topology.services().len());
+    for (number, host) in (0..=u16::MAX).zip(topology.domains(Level::Host)) {
+        numbers.resize(host.members().end, number);
+    }
+    numbers
 }

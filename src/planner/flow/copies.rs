@@ -45,6 +45,12 @@ fn after_move(mut gains: Gains, old: InSite, new: InSite) -> Gains {
 }
 
 impl Copies {
+    pub(super) fn new(bases: &Bases<'_>, base: usize, caps: &Caps) -> Self {
+        let mut copies = Self::default();
+        copies.count(bases, base, caps);
+        copies
+    }
+
     /// Counts the replicas of a base, in place of those of the last base.
     pub(super) fn count(&mut self, bases: &Bases<'_>, base: usize, caps: &Caps) {
         self.sites.clear();
@@ -80,6 +86,10 @@ impl Copies {
     /// The number of copies between sites.
     pub(super) fn total(&self) -> usize {
         self.gains.crossing_copies()
+    }
+
+    pub(super) fn sites(&self) -> &[InSite] {
+        &self.sites
     }
 
     /// The replicas in the site of a service.

@@ -45,8 +45,10 @@
 //! 5. Among the flows of minimum cost, the solver chooses one with few crowded bases ([`spread`]).
 //!    It changes few bases that are [`waiting`] for a service. It then evens out the loads that
 //!    the bands leave free ([`level`]). [`random`] numbers break other ties.
-//!
-//! In these modules, a *site* is a domain of the [`traffic_level`](crate::Topology::traffic_level).
+//! 6. In a small plan, second moves are transferred to bases without a move. A move is also
+//!    transferred if it lets two hosts share too many bases ([`transfers`]). Between these two
+//!    passes, bases take needless copies between sites back ([`traffic`]). Here and in
+//!    these modules, a *site* is a domain of the [`traffic_level`](crate::Topology::traffic_level).
 //!
 //! The residual arc between two services is a base: "`b` holds `s` and could hold `t` instead", at
 //! cost `new(t) - new(s)`. [`vacancy`] finds these arcs without looking at each `t`. So a search
@@ -155,6 +157,8 @@ mod search;
 mod solver;
 mod sorted_services;
 mod spread;
+mod traffic;
+mod transfers;
 mod urgent;
 mod vacancy;
 mod waiting;

@@ -23,6 +23,8 @@ pub(crate) struct Solver<'a> {
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
     pub(crate) floors: &'a [Floors],
+    /// See [`TieBreakers::hosts`].
+    pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
     pub(super) fair: Vec<FairLoad>,
     /// See [`TieBreakers::has_urgent_copies`].
@@ -83,6 +85,7 @@ impl<'a> Solver<'a> {
             caps,
             even: ties.even,
             floors: ties.floors,
+            hosts: ties.hosts,
             fair: ties.fair,
             has_urgent_copies: ties.has_urgent_copies,
             waiting: ties.waiting,
@@ -129,12 +132,13 @@ impl<'a> Solver<'a> {
         // At potential 0, only paths that need no move are tight.
         self.take_all_paths(&USUAL_CAP_KINDS);
 
+        let mut passes = 1;
         if self.has_source() {
             // No tight arc leads to an unreached node, and reduced costs are integers. So the raise
             // is at least 1.
             self.raise_by(1);
             debug_check_tree(&self.tree, &self.short);
-            self.move_directly(mixing);
+            passes = self.move_directly(mixing);
             // Large repairs leave many paths, which would undo the local copies of the direct moves.
             if has_broken_bases && self.saves_traffic {
                 self.take_runnable_paths(&[CapKind::Local]);
@@ -151,14 +155,14 @@ impl<'a> Solver<'a> {
             self.take_all_paths(&USUAL_CAP_KINDS);
         }
 
-        self.break_ties(mixing);
+        self.break_ties(mixing, passes);
         debug_check_tree(&self.tree, &self.short);
         debug_check_bases(&self.bases, &self.tree, self.caps);
         Some((self.bases, self.tree.potential))
     }
 
-    /// Chooses among the flows of minimum cost.
-    fn break_ties(&mut self, mixing: Mixing) {
+    /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
+    fn break_ties(&mut self, mixing: Mixing, passes: usize) {
         let moves = debug_count_moves(&self.bases);
 
         self.uncrowd(mixing);
@@ -166,6 +170,14 @@ impl<'a> Solver<'a> {
         if mixing == Mixing::Free && self.bases.is_any_changed {
             self.level_loads();
         }
+        // Several passes give bases second moves on purpose, to mix the services.
+        if passes == 1 {
+            self.spread_second_moves();
+        }
+        if mixing == Mixing::Free && self.bases.is_any_changed {
+            self.save_traffic();
+        }
+        self.separate_pairs();
 
         debug_assert!(!self.has_source(), "breaking ties left a source");
         debug_assert_eq!(moves, debug_count_moves(&self.bases), "a tie was not free");
@@ -296,6 +308,8 @@ pub(crate) struct TieBreakers<'a> {
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
     pub(crate) floors: &'a [Floors],
+    /// The number of the host of each place. Empty if there are no floors.
+    pub(crate) hosts: &'a [u16],
     /// By place. Empty if the bands leave no loads to level.
     pub(crate) fair: Vec<FairLoad>,
     /// Whether the plan has [urgent](super::urgent) copies, and may have other moves.

@@ -15,7 +15,7 @@
 //! arcs. Afterwards no base is short, so the potential 0 proves the same, as at the start.
 
 use super::load_tree::{LoadTree, NodeSpec};
-use super::solver::{Solver, USUAL_CAP_KINDS};
+use super::solver::{FairLoad, Solver, USUAL_CAP_KINDS};
 
 impl Solver<'_> {
     /// Runs the steps at the top of this file. All potentials must be 0.
@@ -28,6 +28,21 @@ impl Solver<'_> {
             self.level_excess();
         }
         self.tree.potential.fill(0);
+    }
+
+    /// The highest load of a complete flow, if each service gets all its copies before it gives any
+    /// replica away. Each load is lowered by `slack`, and scaled to the largest weight.
+    pub(super) fn peak(&self, slack: i64) -> i64 {
+        let mut loads = self.tree.flow[..self.caps.places()].to_vec();
+        for (base, _) in self.bases.all_changed() {
+            self.bases.lost(base).for_each(|place| loads[place.index()] += 1);
+        }
+        let max_weight = self.max_weight();
+        let scaled = self.caps.open().map(|place| {
+            let FairLoad { fixed, weight, .. } = self.fair[place.index()];
+            (fixed + loads[place.index()] - slack) * max_weight / weight
+        });
+        scaled.max().unwrap_or(0)
     }
 
     /// Gives the short bases their replicas, whatever the loads are.

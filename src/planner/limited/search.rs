@@ -107,8 +107,12 @@ impl<'a> Problem<'a> {
     fn finish(&self, mut draft: Draft<'a>) -> Attempt<'a> {
         draft.relieve(self.fullest());
         draft.take_cheapest_paths(Target::Bands, ExtraMoves::Allowed);
+        if draft.unrepaired().incomplete == 0 {
+            draft.solver.spread_second_moves();
+            draft.solver.separate_pairs();
+        }
 
-        // A path can undo a move that has made room.
+        // A path or a transfer can undo a move that has made room.
         draft.moves_left = draft.max_moves - draft.solver.bases.total_moves();
         harmless::make_harmless_moves(&mut draft, &self.load_nodes.nodes);
         Attempt::new(draft)

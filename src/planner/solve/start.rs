@@ -25,6 +25,7 @@ impl Task<'_> {
         let ties = TieBreakers {
             even: self.even.as_ref(),
             floors: &self.floors,
+            hosts: &self.hosts,
             fair: if has_free_loads { self.fair_loads(&fixed_loads) } else { Vec::new() },
             has_urgent_copies,
             waiting: &self.waiting,

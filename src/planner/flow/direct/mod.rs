@@ -59,12 +59,14 @@ use crate::mapping::by_width;
 use crate::util::Place;
 
 impl Solver<'_> {
-    /// Makes direct moves.
-    pub(crate) fn move_directly(&mut self, mixing: Mixing) {
+    /// Makes direct moves. Returns the number of passes that are needed to mix the services.
+    pub(crate) fn move_directly(&mut self, mixing: Mixing) -> usize {
         // A move from a source costs 1, so only arcs to potential 1 are tight.
         let receivers = self.receivers(usize::MAX, |solver, place| solver.potential(place) == 1);
         let optional = self.optional_moves(mixing);
+        let passes = optional.passes;
         self.move_to(receivers, optional);
+        passes
     }
 
     /// Gives bases the replicas that they lack, and moves no others. Potentials are ignored, since

@@ -135,14 +135,15 @@ impl Draft<'_> {
         *moves_left -= paths * price;
 
         let wanted = solver.tree.total_excess().min(max_paths);
-        // Other searches under the rules go on. A higher price needs this, and so do loads that wider
-        // bounds have let rise.
+        // Otherwise the search has to end by itself: only then can the price rise, and only then are
+        // loads that have risen for repairs as low as possible.
         let may_stop = has_rejected || solver.cap_kind != CapKind::Rules;
         let is_invalid = |base: &InvalidBase| !base.has_moves(base.needed);
         if may_stop && target == Target::Bands && invalid.iter().any(is_invalid) {
             return paths > wanted / MIN_YIELD_BESIDE_INVALID;
         }
-        paths > if has_rejected { wanted / MIN_YIELD } else { 0 }
+        let too_few = if has_rejected { wanted / MIN_YIELD } else { 0 };
+        paths > too_few
     }
 
     /// Raises the potentials until a further arc is tight, and returns the new price of a path.

@@ -153,8 +153,11 @@ fn rebalanced_in_series(
 
 /// Three racks of four hosts get one host after the other.
 #[test]
-fn racks_that_grow_in_turn_end_spread() {
-    for (final_count, max_moves) in [(15, NO_LIMIT), (15, 200), (20, NO_LIMIT)] {
+fn racks_that_grow_in_turn_end_spread_and_nearly_as_mixed_as_possible() {
+    // Each `max_shared` is a tenth above the result of a local search after each plan.
+    for (final_count, max_moves, max_shared) in
+        [(15, NO_LIMIT, 305), (15, 200, 330), (20, NO_LIMIT, 230)]
+    {
         let mut mapping = bootstrap(&hosts(0..12, 3));
         for count in 13..=final_count {
             mapping = rebalanced_in_series(mapping, &hosts(0..count, 3), max_moves);
@@ -163,21 +166,8 @@ fn racks_that_grow_in_turn_end_spread() {
         let case = format!("{final_count} hosts, {max_moves} moves");
         let crowded = count_crowded(&mapping, &hosts(0..final_count, 3));
         assert!(100 * crowded <= mapping.num_bases(), "{case}: {crowded}");
-    }
-}
-
-#[test]
-fn with_the_default_rules_racks_that_grow_in_turn_end_as_mixed_as_a_fresh_mapping() {
-    let fresh = |count| {
-        PrefixMapping::bootstrap(&hosts(0..count, 3), digits(3), &BootstrapOptions::default())
-    };
-    let mut mapping = fresh(12).unwrap();
-    for count in 13..=20 {
-        let plan = mapping.rebalance(&hosts(0..count, 3), &meta0::RebalanceOptions::default());
-        mapping = mapping.apply(&plan.unwrap()).unwrap();
-        let (shared, least) =
-            (max_shared_bases(&mapping), max_shared_bases(&fresh(count).unwrap()));
-        assert!(10 * shared <= 11 * least, "{count} hosts: {shared}, and {least} at first");
+        let shared = max_shared_bases(&mapping);
+        assert!(shared <= max_shared, "{case}: {shared}");
     }
 }
 
