@@ -152,9 +152,12 @@ fn balance_loads(draft: &mut Draft<'_>, room: &mut Room<'_>) -> bool {
 /// Moves one replica of a base, if this is harmless and brings a load nearer to its band.
 fn move_replica(draft: &mut Draft<'_>, room: &mut Room<'_>, base: usize) -> bool {
     let Draft { solver, loads, moves_left, .. } = draft;
+    let has_spare_move = solver.may_move(base, Place::NONE);
     for cell in 0..solver.bases.width {
         let from = solver.bases.row(base)[cell];
-        if from.is_none() || !room.may_help(from, loads) {
+        // Without a spare move, only a replica that has moved can move again. This test is the fastest.
+        let is_stuck = !has_spare_move && !solver.bases.before.differs(base, cell, from);
+        if from.is_none() || is_stuck || !room.may_help(from, loads) {
             continue;
         }
         if solver.bases.before.is_fixed(base, cell, from) || !solver.may_move(base, from) {

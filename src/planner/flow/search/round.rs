@@ -251,9 +251,9 @@ impl Solver<'_> {
     /// Prepares the index for the first change of a base. After this change, the lists of unchanged
     /// bases skip the base. So its services have to find it among their changed bases.
     fn list_as_changed(&mut self, base: u32) {
-        if let Some(by_service) = &mut self.by_service
-            && !self.bases.is_changed(base as usize)
-        {
+        let Some(by_service) = &mut self.by_service else { return };
+        by_service.forget_change(base as usize);
+        if !self.bases.is_changed(base as usize) {
             for place in self.bases.movable(base as usize) {
                 by_service.add(place, base);
             }
