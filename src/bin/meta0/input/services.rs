@@ -124,7 +124,8 @@ fn hint_for(error: &ServiceListError) -> &'static str {
 
 fn has_damaged_name(service: &Service) -> bool {
     let mut names = service.location().tokens().chain([service.address()]).chain(service.id());
-    names.any(|name| name.contains(DAMAGED))
+    // The first test is many times as fast as the search.
+    names.any(|name| !name.is_ascii() && name.contains(DAMAGED))
 }
 
 /// Names the keys of JSON that look like sizes, and give no weights.
