@@ -62,7 +62,9 @@ fn is_failed_formula(text: &str) -> bool {
     if let Some(code) = text.strip_prefix("Err:") {
         return code.parse::<u16>().is_ok();
     }
-    let is_one_word = text.starts_with('#') && !text.contains(char::is_whitespace);
+    // A second mark makes a comment of a row that begins with such an error.
+    let has_one_mark = text.starts_with('#') && !text.starts_with("##");
+    let is_one_word = has_one_mark && !text.contains(char::is_whitespace);
     is_one_word
         && (text.ends_with(['!', '?'])
             || NOT_FOUND.iter().any(|word| text.eq_ignore_ascii_case(word)))

@@ -93,11 +93,22 @@ fn another_column_that_names_a_missing_level_is_a_warning() {
 
 #[test]
 fn a_mark_of_a_comment_in_an_ignored_column_is_ambiguous() {
-    for ticket in ["#4711 new disk", "-- new --", "#12"] {
+    for ticket in ["#4711 new disk", "-- new --", "#12", "##ERROR!"] {
         assert!(refusal(&edited("", ticket)).contains("line 5 may be a comment"), "{ticket}");
     }
     for formula in ["#ERROR!", "#NV", "#num!"] {
         assert_is_clean_list(&edited("", formula));
+    }
+}
+
+#[test]
+fn a_stray_quote_hides_no_row_and_no_cell() {
+    for list in [
+        "model;address\n\";a:1\n\";b:1X200;c:1\nX200;d:1",
+        "host,address,model\n#a,a:1,\"\nb,b:1,\"\nc,c:1,X200",
+        "address,location\neast,\",6110,10.0.0.1",
+    ] {
+        assert!(refusal(list).contains("line 2 opens a quote"), "{list}");
     }
 }
 

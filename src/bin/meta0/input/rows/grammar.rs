@@ -148,7 +148,7 @@ impl<'a> Reader<'a> {
             let what = format!("is past the limit of {} lines", grouped(MAX_LINES));
             return Err(self.error(what, "remove the lines that are no services"));
         }
-        if text.contains('\n') && (text.matches('"').count() % 2 == 1 || self.joins_rows()) {
+        if self.has_stray_quote() {
             let hint = "remove or close the quote";
             return Err(self.error("opens a quote that it doesn't close", hint));
         }
@@ -156,6 +156,20 @@ impl<'a> Reader<'a> {
             self.skip_quoted_rows();
         }
         Ok(true)
+    }
+
+    /// Whether a quote has made other cells or rows a part of its cell.
+    fn has_stray_quote(&self) -> bool {
+        let text = self.line.text;
+        let is_open = text.matches('"').count() % 2 == 1;
+        let Some((_, further_lines)) = text.split_once('\n') else {
+            let last_cell = self.record.iter().next_back().unwrap_or_default();
+            return is_open
+                && !text.ends_with('"')
+                && last_cell.contains(char::from(self.separator));
+        };
+        let hides_service = is_comment(self.cell(0)) && further_lines.lines().any(may_be_service);
+        is_open || hides_service || self.joins_rows()
     }
 
     /// Names the lines within cells that look like rows: two stray quotes can have made them a part of a cell.
