@@ -113,6 +113,12 @@ fn a_stray_quote_hides_no_row_and_no_cell() {
 }
 
 #[test]
+fn a_row_with_another_separator_between_stray_quotes_is_a_warning() {
+    let list = edited("", "\"\n| 10.0.0.99 | 6110 |\n\"");
+    assert_eq!(report(&list)["finding"], "ok_but");
+}
+
+#[test]
 fn beside_a_skipped_row_any_missing_service_is_a_mistake() {
     let (folder, path) = folder_with("s", &with_header(HEADER));
     answer(meta0("bootstrap --services s --digits 1 -o m").current_dir(&folder), 0);

@@ -5,8 +5,8 @@ use itertools::Itertools;
 
 use super::RowsError;
 use super::cells::{
-    Line, cleaned, has_corner, is_address, is_blank, is_comment, is_drawing, is_nothing,
-    may_be_service, split,
+    Line, SEPARATORS, cleaned, has_corner, is_address, is_blank, is_comment, is_drawing,
+    is_nothing, may_be_service, split,
 };
 use super::columns::{is_place, normalized};
 use super::header::{Header, MAX_HEADER_END, separator_of};
@@ -177,8 +177,10 @@ impl<'a> Reader<'a> {
         let lines = (self.line.number..).zip(self.line.text.split('\n')).skip(1);
         let quoted = self.record.iter().flat_map(|cell| cell.split('\n').skip(1));
         for (quoted, (number, text)) in quoted.zip(lines) {
-            let width = split(quoted, self.separator).count();
-            if width > 1 && (width >= self.record.len() || may_be_service(quoted)) {
+            // A row of a joined list can have another separator.
+            let has_cells = quoted.contains(SEPARATORS.map(char::from));
+            let is_whole = split(quoted, self.separator).count() >= self.record.len();
+            if has_cells && (is_whole || may_be_service(quoted)) {
                 self.skipped.add(Line { number, text }, false);
             }
         }
