@@ -22,7 +22,9 @@ pub(super) struct BasesByService {
     random: Random,
     /// The changed bases of each service. Some may have left it since.
     changed: Vec<Vec<u32>>,
-    /// By base. `None` unless the base has such a change, and no path has touched it since the last update.
+    /// By base: whether a path has changed it since the last update, even if this is undone.
+    is_touched: Vec<bool>,
+    /// By base, for those that no path has touched. Empty until a search is long.
     single_changes: Vec<Option<SingleChange>>,
 }
 
@@ -49,8 +51,13 @@ impl SingleChange {
 impl BasesByService {
     /// Creates the index. `services` is the number of services.
     pub(super) fn new(bases: &Bases<'_>, services: usize, random: Random) -> Self {
-        let changed = vec![Vec::new(); services];
-        let empty = Self { all: OnceCell::new(), random, changed, single_changes: Vec::new() };
+        let empty = Self {
+            all: OnceCell::new(),
+            random,
+            changed: vec![Vec::new(); services],
+            is_touched: vec![false; bases.changed.len()],
+            single_changes: Vec::new(),
+        };
         empty.updated(bases)
     }
 
@@ -60,9 +67,8 @@ impl BasesByService {
             list.clear();
         }
         self.single_changes.clear();
-        self.single_changes.resize(bases.changed.len(), None);
+        self.is_touched.fill(false);
         for (base, _) in bases.all_changed() {
-            self.single_changes[base] = SingleChange::of(bases, base);
             for place in bases.movable(base) {
                 self.add(place, u32::try_from(base).expect("at most 65,536 bases"));
             }
@@ -70,17 +76,32 @@ impl BasesByService {
         self
     }
 
+    /// Finds the single changes, unless they are known. This takes a pass over the changed bases.
+    pub(super) fn find_single_changes(&mut self, bases: &Bases<'_>) {
+        if !self.single_changes.is_empty() {
+            return;
+        }
+        self.single_changes.resize(bases.changed.len(), None);
+        // The lists can have a touched base under a service that it has left.
+        for (base, _) in bases.all_changed().filter(|&(base, _)| !self.is_touched[base]) {
+            self.single_changes[base] = SingleChange::of(bases, base);
+        }
+    }
+
     /// The change of a base, if it is known to be a single one.
     #[inline]
     pub(super) fn single_change(&self, base: usize, bases: &Bases<'_>) -> Option<SingleChange> {
-        let change = self.single_changes[base]?;
+        let change = (*self.single_changes.get(base)?)?;
         debug_assert_eq!(Some(change), SingleChange::of(bases, base), "the index is outdated");
         Some(change)
     }
 
     /// Call this before a path changes a base.
     pub(super) fn forget_change(&mut self, base: usize) {
-        self.single_changes[base] = None;
+        self.is_touched[base] = true;
+        if let Some(change) = self.single_changes.get_mut(base) {
+            *change = None;
+        }
     }
 
     /// Adds a changed base to the bases of a service.
