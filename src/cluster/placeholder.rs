@@ -6,9 +6,13 @@ const NOTHING: [&str; 7] = ["", "n/a", "null", "none", "nan", "(blank)", "(null)
 /// The errors of spreadsheets that don't end like `#REF!` or `#NAME?`.
 const NOT_FOUND: [&str; 6] = ["#n/a", "#na", "#nv", "#n/d", "#n/b", "#n/v"];
 
-/// What people and other tools call a domain that they don't know, without punctuation.
-const NAMES: &str = "default defaultrack dhcp missing na nil norack spare tba tbc tbd todo \
-                     unassigned undefined unknown unknownrack unset unspecified";
+/// What people and other tools call a domain that they don't know, in lower case and without punctuation.
+const NAMES: &str = "blank default dhcp empty missing na nan nil none norack notapplicable \
+                     notassigned notavailable notfound notset novalue null spare tba tbc tbd todo \
+                     unassigned undefined unknown unset unspecified";
+
+/// The words that can stand before or after `default` and `unknown`, as in `default-rack`.
+const KINDS: [&str; 6] = ["site", "dc", "datacenter", "zone", "rack", "host"];
 
 /// A text in place of a value, in any letter case.
 ///
@@ -29,7 +33,7 @@ pub enum Placeholder {
     Nothing,
     /// The error of a spreadsheet: `#N/A`, `#REF!`. There is a value, but it is unknown.
     FailedFormula,
-    /// It can be a real name, but rarely is: `?`, `tbd`, `default`.
+    /// It can be a real name, but rarely is: `?`, `tbd`, `<none>`, `default-rack`.
     Name,
 }
 
@@ -37,16 +41,11 @@ impl Placeholder {
     /// The kind of a text without white space around it. `None` for a real value.
     #[must_use]
     pub fn of(text: &str) -> Option<Self> {
-        let letters = || text.chars().filter(|letter| letter.is_alphanumeric());
-        let is_name =
-            |name: &str| letters().map(|letter| letter.to_ascii_lowercase()).eq(name.chars());
         if Self::is_nothing(text) {
             Some(Self::Nothing)
         } else if is_failed_formula(text) {
             Some(Self::FailedFormula)
-        } else if letters().next().is_none()
-            || (letters().all(char::is_alphabetic) && NAMES.split(' ').any(is_name))
-        {
+        } else if is_name(text) {
             Some(Self::Name)
         } else {
             None
@@ -58,8 +57,24 @@ impl Placeholder {
     }
 }
 
+fn is_name(text: &str) -> bool {
+    if text.contains(char::is_numeric) {
+        return false;
+    }
+    let letters = text.to_lowercase().replace(|letter: char| !letter.is_alphabetic(), "");
+    let without_kind = |kind| letters.strip_suffix(kind).or_else(|| letters.strip_prefix(kind));
+    let mut adjectives = KINDS.into_iter().filter_map(without_kind);
+    let is_listed = NAMES.split(' ').any(|name| name == letters)
+        || adjectives.any(|adjective| matches!(adjective, "default" | "unknown"));
+    // Spreadsheets translate `#N/A`, as to `#YOK`. Databases export a null as `\N`.
+    let is_code = (text.starts_with('#') && letters.chars().count() > 1) || text == "\\N";
+    letters.is_empty() || is_listed || is_code
+}
+
 fn is_failed_formula(text: &str) -> bool {
-    if let Some(code) = text.strip_prefix("Err:") {
+    if let Some((word, code)) = text.split_once(':')
+        && word.eq_ignore_ascii_case("err")
+    {
         return code.parse::<u16>().is_ok();
     }
     // A second mark makes a comment of a row that begins with such an error.

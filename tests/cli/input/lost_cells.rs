@@ -142,11 +142,15 @@ fn beside_a_skipped_row_any_missing_service_is_a_mistake() {
 
 #[test]
 fn no_value_that_stands_for_nothing_is_a_rack() {
-    for cell in ["N/A", "n/a", "Null", "(blank)", "#REF!", "#NV", "#value!", "Err:502"] {
+    for cell in ["N/A", "n/a", "Null", "(blank)", "#REF!", "#NV", "#value!", "Err:502", "err:502"] {
         assert!(refusal(&edited("r2", cell)).contains("line 5 "), "{cell}");
     }
-    for cell in ["default", "Default-Rack", "NA", "TBA", "?"] {
+    let names = ["default", "Default-Rack", "rack_unknown", "NA", "TBA", "?", "not set"];
+    for cell in names.into_iter().chain(["<none>", "[NULL]", "\\N", "#YOK", "#Н/Д"]) {
         assert_eq!(report(&edited("r2", cell))["finding"], "ok_but", "{cell}");
+    }
+    for cell in ["rack", "no", "N", "#A", "#12", "default2", "dc-na"] {
+        assert_eq!(report(&edited("r2", cell))["finding"], "ok", "{cell}");
     }
     let everywhere =
         list(HEADER, |_, line| line.replace(",r", ",default,")).replace("Rack", "Site,Rack");

@@ -40,7 +40,7 @@ pub(super) fn is_nothing(cell: &str) -> bool {
 }
 
 pub(super) fn is_failed_formula(cell: &str) -> bool {
-    cell.starts_with(['#', 'E']) && Placeholder::of(cell) == Some(Placeholder::FailedFormula)
+    cell.starts_with(['#', 'E', 'e']) && Placeholder::of(cell) == Some(Placeholder::FailedFormula)
 }
 
 /// Whether the first cell of a line makes it a comment.
