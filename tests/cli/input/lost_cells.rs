@@ -81,6 +81,13 @@ fn another_column_that_names_a_missing_level_is_a_warning() {
         "Facility",
         "Rack and unit",
         "Main data center",
+        "Racks",
+        "Data centers",
+        "ZONEID",
+        "RACKLOCATION",
+        "Rack type",
+        "Server rack position",
+        "tag.loc",
     ] {
         let found = report(&with_header(&HEADER.replace("Rack", name)));
         assert_eq!(found["finding"], "ok_but", "{name}");

@@ -99,7 +99,8 @@ enum Rank {
 }
 
 /// The words that change nothing in the name of a column.
-const FILLERS: [&str; 9] = ["name", "id", "no", "nr", "num", "number", "code", "label", "of"];
+pub(super) const FILLERS: [&str; 9] =
+    ["name", "id", "no", "nr", "num", "number", "code", "label", "of"];
 
 pub(super) fn is_filler(word: &str) -> bool {
     FILLERS.contains(&word)

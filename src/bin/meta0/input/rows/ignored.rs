@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use meta0::input::Unit;
 use meta0::{Level, Location, Service};
 
-use super::columns::{Meaning, is_filler, is_place, words};
+use super::columns::{FILLERS, Meaning, is_filler, is_place, words};
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::first_names;
 
 const DOMAINS: &str = "zone az region country city campus facility building floor room hall cage aisle \
-                       row pod enclosure chassis domain location";
+                       row pod enclosure chassis domain location loc";
 const STATES: &str = "status state health active enabled online available retired maintenance";
 const TYPES: &str = "role service type kind";
 const DISKS: &str = "size capacity disk volume ssd hdd storage total usable";
@@ -26,8 +26,8 @@ fn has(words: &str, word: &str) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Topic {
     Domain,
-    /// Something about the domains of a level, such as `Rack unit`.
-    Level(Level),
+    /// Something else about the domains of a level, such as `Rack unit`.
+    Level,
     State,
     Type,
     Size,
@@ -36,12 +36,8 @@ pub(super) enum Topic {
 impl Topic {
     /// The last word of a name decides, as in `Availability Zone`. `Zone ID` is a zone too.
     pub(super) fn of(name: &str) -> Option<Self> {
-        let words = words(name);
-        let words =
-            words.iter().flat_map(|word| word.split(|letter: char| !letter.is_alphabetic()));
-        let words: Vec<_> = words.filter(|word| !word.is_empty() && !is_filler(word)).collect();
-        let last_word = words.last()?;
-        if is_place(name) || has(DOMAINS, last_word) || level_named(last_word).is_some() {
+        let last_word = &stems(name).pop()?;
+        if is_place(name) || is_domain(last_word) {
             Some(Self::Domain)
         } else if has(STATES, last_word) {
             Some(Self::State)
@@ -50,9 +46,27 @@ impl Topic {
         } else if is_about_disks(name) {
             Some(Self::Size)
         } else {
-            level_among(&words).map(Self::Level)
+            levels_in(name).first().map(|_| Self::Level)
         }
     }
+}
+
+/// The words of a name, without fillers and digits.
+fn stems(name: &str) -> Vec<String> {
+    let words = words(name);
+    let words = words.iter().flat_map(|word| word.split(|letter: char| !letter.is_alphabetic()));
+    words.filter(|word| !word.is_empty() && !is_filler(word)).map(stem).map(str::to_owned).collect()
+}
+
+/// The word for a domain in `racks`, `zoneid` or `racklocation`. Other words stay.
+fn stem(word: &str) -> &str {
+    let endings = FILLERS.into_iter().chain(DOMAINS.split(' ')).chain(["s"]);
+    let mut stems = endings.filter_map(|ending| word.strip_suffix(ending));
+    stems.find(|stem| is_domain(stem)).unwrap_or(word)
+}
+
+fn is_domain(word: &str) -> bool {
+    has(DOMAINS, word) || level_named(word).is_some()
 }
 
 /// Whether a name has only words about disks, and units.
@@ -64,12 +78,11 @@ fn is_about_disks(name: &str) -> bool {
     !name.contains('%') && words.all(|word| has(DISKS, word) || Unit::in_name(word).is_some())
 }
 
-/// The level that one of the words names, or two of them together, as in `data center`.
-fn level_among(words: &[&str]) -> Option<Level> {
-    if let Some(level) = words.iter().find_map(|word| level_named(word)) {
-        return Some(level);
-    }
-    words.windows(2).find_map(|pair| level_named(&pair.concat()))
+/// The levels that the words of a name stand for, alone or in pairs, as in `data center`.
+fn levels_in(name: &str) -> Vec<Level> {
+    let words = stems(name);
+    let pairs = words.array_windows().map(|[first, second]| format!("{first}{second}"));
+    words.iter().cloned().chain(pairs).filter_map(|word| level_named(stem(&word))).collect()
 }
 
 /// The level of a site, rack or host that a word names.
@@ -100,17 +113,16 @@ pub(super) fn warning<'c>(
         "if its services can fail together, move its values into the location: the columns site, \
          rack and host, or the column location"
     };
-    let (subject, hint) = match Topic::of(name)? {
-        Topic::Domain if differs && !is_in_locations(cells) => ("a location", move_hint),
-        Topic::Level(level) if differs && lacks(level) && !is_in_locations(cells) => {
-            ("a location", move_hint)
-        }
+    let topic = Topic::of(name)?;
+    let may_be_domain = topic == Topic::Domain || levels_in(name).into_iter().any(lacks);
+    let (subject, hint) = match topic {
         Topic::State if differs || values.iter().any(|value| has(BAD_STATES, value)) => {
             ("a state", "replace it with a column up, which is false for services that are down")
         }
         Topic::Type if differs && values.contains("meta1") => {
             ("a type of service", "rename it to type, so that only its rows with meta1 count")
         }
+        _ if may_be_domain && differs && !is_in_locations(cells) => ("a location", move_hint),
         _ => return None,
     };
     let text = format!("the column {:?} is ignored, but looks like {subject}", shortened(name));
