@@ -109,6 +109,20 @@ fn a_mark_of_a_comment_in_an_ignored_column_is_ambiguous() {
 }
 
 #[test]
+fn a_row_whose_address_has_no_port_is_no_plain_comment() {
+    let rows = (1..=12).map(|host| format!("node{host},r{host},h{host},\n")).join("");
+    let list = format!("Address,Rack,Host,Ticket\n{rows}");
+    let (folder, path) = folder_with("s", &list);
+    answer(meta0("bootstrap --services s --digits 1 -o m").current_dir(&folder), 0);
+    fs::write(&path, list.replace("node4,", "#node4,")).unwrap();
+    let error = complaint(meta0("rebalance --services s --mapping m").current_dir(&folder), 2);
+    assert!(error.contains("(node4)"), "{error}");
+
+    let with_ticket = "Ticket,Address,Host\n,node1,h1\n#4711 new disk,node2,h2";
+    assert!(refusal(with_ticket).contains("line 3 may be a comment"));
+}
+
+#[test]
 fn a_stray_quote_hides_no_row_and_no_cell() {
     for list in [
         "model;address\n\";a:1\n\";b:1X200;c:1\nX200;d:1",

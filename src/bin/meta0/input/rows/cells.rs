@@ -48,6 +48,11 @@ pub(super) fn is_comment(cell: &str) -> bool {
     ["#", "//", "-- ", ";"].iter().any(|mark| cell.starts_with(mark)) && !is_failed_formula(cell)
 }
 
+/// A text without the marks of a comment at its start.
+pub(super) fn uncommented(text: &str) -> &str {
+    text.trim_start_matches(['#', '/', '-', ';', ' '])
+}
+
 /// Whether a line is a border, a code fence, or a row without any text.
 pub(super) fn is_drawing(line: &str) -> bool {
     line.chars()

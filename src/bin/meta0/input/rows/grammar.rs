@@ -5,8 +5,8 @@ use itertools::Itertools;
 
 use super::RowsError;
 use super::cells::{
-    Line, SEPARATORS, cleaned, has_corner, is_address, is_blank, is_comment, is_drawing,
-    is_nothing, may_be_service, split,
+    Line, SEPARATORS, cleaned, has_corner, host_and_port, is_address, is_blank, is_comment,
+    is_drawing, is_host, is_nothing, may_be_service, split, uncommented,
 };
 use super::columns::{is_place, normalized};
 use super::header::{Header, MAX_HEADER_END, separator_of};
@@ -33,6 +33,8 @@ pub(super) struct Reader<'a> {
     pub(super) has_bars: bool,
     /// Whether the first column is ignored. A mark of a comment can then be a part of its text.
     pub(super) ignores_first_column: bool,
+    /// The index of the column with the addresses, once it is known.
+    pub(super) address_column: Option<usize>,
     /// How the last line leaves a table that has borders.
     frame: Frame,
 }
@@ -66,6 +68,7 @@ impl<'a> Reader<'a> {
             separator,
             has_bars,
             ignores_first_column: false,
+            address_column: None,
             frame: if has_bars && is_framed { Frame::BelowRow } else { Frame::None },
         };
         reader.read_line()?;
@@ -202,13 +205,15 @@ impl<'a> Reader<'a> {
         } else if filled().map(normalized).eq(names.map(|name| normalized(name))) {
             self.pass_row();
         } else if is_comment(self.cell(0)) {
-            if self.ignores_first_column && self.check_width().is_ok() && may_be_service(text) {
+            let is_row = self.is_whole_row();
+            if is_row && self.ignores_first_column {
                 let what = format!(
                     "may be a comment, or a service with {:?} in an ignored column",
                     shortened(self.cell(0))
                 );
                 return Err(self.error(what, "remove the mark from this cell, or remove the line"));
             }
+            self.skipped.has_rows |= is_row;
             self.skipped.add_comment(self.line);
         } else if text.len() <= MAX_HEADER_END && separator_of(text).is_some() {
             let what = format!(
@@ -225,6 +230,13 @@ impl<'a> Reader<'a> {
             return Ok(false);
         }
         Ok(true)
+    }
+
+    /// Whether a line that begins like a comment has the cells of a service.
+    fn is_whole_row(&self) -> bool {
+        let address = self.address_column.map(|index| uncommented(self.cell(index)));
+        let has_address = address.is_some_and(|address| is_host(host_and_port(address).0));
+        self.check_width().is_ok() && (has_address || may_be_service(self.line.text))
     }
 
     fn pass_row(&mut self) {

@@ -68,6 +68,7 @@ impl Sheet {
         // The first cell of a table with bars at its ends is outside of its columns.
         let is_margin = reader.has_bars && names[0].is_empty();
         reader.ignores_first_column = !is_margin && !columns.used.values().contains(&0);
+        reader.address_column = columns.used.get(&Meaning::Address).copied();
 
         let (header_line, entries, other_types) = (reader.header_line, Vec::new(), Vec::new());
         let mut sheet = Self { names, header_line, columns, kept, ignored, entries, other_types };

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use super::cells::{Line, SEPARATORS, may_be_service};
+use super::cells::{Line, SEPARATORS, may_be_service, uncommented};
 use crate::input::shortened;
 use crate::text::note::Note;
 use crate::text::words::first_n;
@@ -38,7 +38,7 @@ impl<'a> Skipped<'a> {
     pub(super) fn add_comment(&mut self, line: Line<'a>) {
         let first_cell = line.text.split(SEPARATORS.map(char::from)).next().unwrap_or_default();
         let is_number = first_cell.trim_start_matches('#').parse::<u64>().is_ok();
-        self.has_rows |= may_be_service(line.text.trim_start_matches(['#', '/', '-', ';', ' ']));
+        self.has_rows |= may_be_service(uncommented(line.text));
         if is_number { self.add(line, false) } else { self.add_remark(line) }
     }
 
