@@ -118,9 +118,9 @@ fn edits() -> impl Strategy<Value = Edit> {
             .prop_map(Edit::Placeholder),
         Just(Edit::LoseLineBreak),
         select(vec!["#4711 new disk", "#ERROR!", "-- new --", "//nas/a"]).prop_map(Edit::Ticket),
-        select(vec!["N/A", "#NV", "#REF!", "None", "(blank)", "TBA", "default"])
+        select(vec!["N/A", "#NV", "#REF!", "None", "(blank)", "TBA", "default", "<none>"])
             .prop_map(Edit::NoRack),
-        select(vec!["% No.", "% #", "%:", "%*", "% (name)", "%ID", "%_number"])
+        select(vec!["% No.", "% #", "%:", "%*", "% (name)", "%ID", "%_number", "%s"])
             .prop_map(Edit::Rename),
         select(vec!["# columns: host, address, location", "db=> select host, ip, port from s;"])
             .prop_map(Edit::Prompt),
@@ -186,7 +186,7 @@ fn apply(edit: &Edit, lines: &mut Vec<Line>, place: usize) {
         Edit::CutWithin(end) => {
             let text = line.text.chars().take(end.index(line.text.len() + 1)).collect();
             lines.truncate(place);
-            lines.push(Line { text, is_cut: true, ..Line::default() });
+            lines.push(Line { text, is_cut: true, is_header: line.is_header, ..Line::default() });
         }
         Edit::Insert(text) => lines.insert(place, Line::other(*text)),
         // People also write headers as comments.
@@ -244,8 +244,7 @@ enum Ambiguity {
 fn ambiguity(lines: &[Line], skipped: &BTreeSet<usize>, place: usize) -> Option<Ambiguity> {
     let line = &lines[place];
     let mut read = (1..).zip(&lines[..place]).filter(|(number, _)| !skipped.contains(number));
-    let header =
-        read.find(|(_, above)| above.is_header).and_then(|(_, header)| header.list.as_ref());
+    let header = read.find_map(|(_, above)| above.list.as_ref().filter(|_| above.is_header));
     let is_below_other_header = header.zip(line.list.as_ref()).is_some_and(|(other, own)| {
         other.separator == own.separator && other.columns != own.columns
     });
@@ -308,6 +307,12 @@ fn assert_has_rows(report: &Value, lines: &[Line]) -> BTreeSet<Ambiguity> {
     needed
 }
 
+/// Whether the header that was read has lost its end. The start of a name is the name of another column.
+fn has_cut_header(lines: &[Line], skipped: &BTreeSet<usize>) -> bool {
+    let mut read = (1..).zip(lines).filter(|(number, _)| !skipped.contains(number));
+    read.find(|(_, line)| line.is_header).is_some_and(|(_, header)| header.is_cut)
+}
+
 /// Asserts that a report without a warning has each service in the rack of its row.
 fn assert_has_racks(report: &Value, lines: &[Line]) {
     let mut notes = report["notes"].as_array().into_iter().flatten();
@@ -317,6 +322,9 @@ fn assert_has_racks(report: &Value, lines: &[Line]) {
     let text = lines.iter().map(|line| &line.text).join("\n");
     let found = services(&report["after"]);
     let skipped = skipped_lines(report);
+    if has_cut_header(lines, &skipped) {
+        return;
+    }
     let mut racks = BTreeSet::new();
     for (place, line) in lines.iter().enumerate() {
         let service = line.intact.as_ref().and_then(|address| found.get(address.as_str()));
@@ -378,6 +386,13 @@ fn damage_that_leaves_valid_rows_goes_unnoticed() {
         let (report, _) = read(text);
         assert_eq!(services(&report["after"]).keys().join(" "), expected, "{ambiguity:?}");
     }
+}
+
+#[test]
+fn a_column_whose_name_is_cut_off_is_only_named_as_ignored() {
+    let (report, _) = read("address,\nnode1:6110,east.r1.h1.d1");
+    assert_eq!(services(&report["after"])["node1:6110"]["location"], "node1.6110");
+    assert!(report["notes"].to_string().contains("ignored: number 2"), "{report}");
 }
 
 #[test]
