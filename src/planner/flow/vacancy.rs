@@ -75,9 +75,11 @@ impl Solver<'_> {
             let base = base as usize;
             if let Some(change) = by_service.single_change(base, &self.bases) {
                 let price = price - i64::from(change.gained == place);
-                return Some(Vacancy { base, leaving: place, price });
-            }
-            if self.bases.holds(base, place) {
+                let vacancy = Vacancy { base, leaving: place, price };
+                if self.may_have_offer(vacancy, change, layer) {
+                    return Some(vacancy);
+                }
+            } else if self.bases.holds(base, place) {
                 return Some(self.vacancy(base, place));
             }
             cursor.index += 1;
@@ -135,9 +137,24 @@ impl Solver<'_> {
     fn may_get_new_service(&self, Vacancy { base, leaving, .. }: Vacancy) -> bool {
         match self.single_change(base) {
             Some(change) if change.gained.is_some() && change.gained == leaving => true,
-            Some(change) if change.gained.is_some() && self.allows_only_one_move() => false,
+            Some(change) if self.has_no_move_left(change, leaving) => false,
             _ => self.may_move(base, leaving),
         }
+    }
+
+    /// False if the base can only return to the service that it has lost, and the layer lacks this service.
+    /// With one move for each base, this is so for most vacancies.
+    #[inline]
+    fn may_have_offer(&self, vacancy: Vacancy, change: SingleChange, layer: Layer) -> bool {
+        let can_return =
+            change.lost.is_some() && self.has_key(change.lost, layer, vacancy.return_price());
+        can_return || !self.has_no_move_left(change, vacancy.leaving)
+    }
+
+    /// Whether a base has spent its only move on another service than `leaving`.
+    #[inline]
+    fn has_no_move_left(&self, change: SingleChange, leaving: Place) -> bool {
+        self.allows_only_one_move() && change.gained.is_some() && change.gained != leaving
     }
 
     const fn allows_only_one_move(&self) -> bool {
