@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU16;
 
-use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Service, Topology};
+use meta0::{BootstrapOptions, Digits, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 
 use super::{Case, Run, Size, run};
 
@@ -10,7 +10,11 @@ const NINE: &[Size] = &[Size::new(500, 9)];
 const FIVE: &[Size] = &[Size::new(500, 5)];
 const THREE: &[Size] = &[Size::new(50, 3)];
 
-pub(super) const CASES: [Case; 8] = [
+pub(super) const CASES: [Case; 10] = [
+    Case::new("rebalance-limited-default-complete", NINE, |size| {
+        with_default_caps(size, usize::MAX)
+    }),
+    Case::new("rebalance-limited-default", NINE, |size| with_default_caps(size, 1)),
     Case::new("rebalance-limited-thirds-complete", NINE, |size| {
         capped(size, [3, 3, 3], free(size))
     }),
@@ -54,15 +58,29 @@ fn held(size: Size) -> RebalanceOptions {
     free(size).hold(["site2.rack8"]).drain(["site0.rack1"])
 }
 
-/// The sites get caps, and the services weights from 1 to 20.
-fn capped(size: Size, caps: [u16; 3], options: RebalanceOptions) -> Run {
-    let number = |it| NonZeroU16::new(it).unwrap();
-    let weights = (0..20).map(|at| number(1 + at * 7 % 20)).cycle();
+/// The sites, with weights from 1 to 20 for their services.
+fn weighted(size: Size) -> Topology {
+    let weights = (0..20).map(|step| NonZeroU16::new(1 + step * 7 % 20).unwrap()).cycle();
     let even = sites(size);
-    let services =
-        even.services().iter().zip(weights).map(|(it, weight)| it.clone().with_weight(weight));
-    let caps = ["site0", "site1", "site2"].into_iter().zip(caps.map(number));
-    plan(size, Topology::new(services).unwrap().with_at_most(caps).unwrap(), options)
+    let with_weight = |(service, weight): (&Service, _)| service.clone().with_weight(weight);
+    Topology::new(even.services().iter().zip(weights).map(with_weight)).unwrap()
+}
+
+/// The sites get caps, and the services weights.
+fn capped(size: Size, caps: [u16; 3], options: RebalanceOptions) -> Run {
+    let caps = caps.map(|cap| NonZeroU16::new(cap).unwrap());
+    let caps = ["site0", "site1", "site2"].into_iter().zip(caps);
+    plan(size, weighted(size).with_at_most(caps).unwrap(), options)
+}
+
+/// The services get weights. All bases are valid, so only the loads need moves.
+fn with_default_caps(size: Size, max_moves_per_base: usize) -> Run {
+    let rules = Rules::new(size.replicas).unwrap();
+    let first = BootstrapOptions::new(rules);
+    let mapping = PrefixMapping::bootstrap(&sites(size), Digits::MAX, &first).unwrap();
+    let topology = weighted(size);
+    let options = RebalanceOptions::new(rules).max_moves_per_base(max_moves_per_base);
+    run(move || mapping.rebalance(&topology, &options).unwrap())
 }
 
 fn plan(size: Size, topology: Topology, options: RebalanceOptions) -> Run {

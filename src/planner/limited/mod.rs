@@ -321,7 +321,7 @@ impl<'a> Problem<'a> {
             return search();
         }
         let portion = self.portion(limits, optimum);
-        if portion.is_best {
+        if portion.is_best || self.outranks_any_search(&portion, limits, optimum) {
             return Some(portion);
         }
         let searched = search()?;
@@ -378,9 +378,29 @@ impl<'a> Problem<'a> {
         Attempt { is_best, ..Attempt::new(draft) }
     }
 
+    /// Whether [`Self::is_better`] is false for each search within the limits. A search can take a
+    /// hundred times as long as the portion.
+    fn outranks_any_search(
+        &self,
+        portion: &Attempt<'_>,
+        limits: MoveLimits,
+        optimum: &Optimum<'_>,
+    ) -> bool {
+        let max_moves = limits.total(self.task.mapping.num_bases());
+        let is_repaired = portion.unrepaired == Unrepaired::default();
+        let can_search_complete = optimum.moves <= max_moves;
+        is_repaired && !can_search_complete && self.is_on_its_way(portion, max_moves)
+    }
+
+    /// Whether a portion gets far enough on the way of the complete plan, compared with a plan of
+    /// `other_moves` moves.
+    fn is_on_its_way(&self, portion: &Attempt<'_>, other_moves: usize) -> bool {
+        !self.start.has_broken_bases() && 2 * portion.moves > other_moves
+    }
+
     /// Whether the result of a search is worth leaving the way of the complete plan.
     fn is_better(&self, searched: &Attempt<'_>, portion: &Attempt<'_>) -> bool {
-        let is_on_its_way = !self.start.has_broken_bases() && 2 * portion.moves > searched.moves;
+        let is_on_its_way = self.is_on_its_way(portion, searched.moves);
         if searched.unrepaired != portion.unrepaired {
             // The portion has spent moves on room for its repairs. To drain a running service
             // sooner is not worth a crowded base, since no later plan spreads it again.
