@@ -12,6 +12,10 @@ use serde_json::Value;
 use crate::program::{answer, meta0, services};
 use crate::{depth, figures};
 
+/// Lines that name columns. Above a list without its header, they are one.
+const PROMPTS: [&str; 2] =
+    ["# columns: host, address, location", "db=> select host, ip, port from s;"];
+
 /// One of the lists in a file.
 #[derive(Debug, Clone)]
 struct List {
@@ -122,8 +126,7 @@ fn edits() -> impl Strategy<Value = Edit> {
             .prop_map(Edit::NoRack),
         select(vec!["% No.", "% #", "%:", "%*", "% (name)", "%ID", "%_number", "%s"])
             .prop_map(Edit::Rename),
-        select(vec!["# columns: host, address, location", "db=> select host, ip, port from s;"])
-            .prop_map(Edit::Prompt),
+        select(&PROMPTS).prop_map(Edit::Prompt),
     ]
 }
 
@@ -244,6 +247,7 @@ enum Ambiguity {
 fn ambiguity(lines: &[Line], skipped: &BTreeSet<usize>, place: usize) -> Option<Ambiguity> {
     let line = &lines[place];
     let mut read = (1..).zip(&lines[..place]).filter(|(number, _)| !skipped.contains(number));
+    let is_below_prompt = read.clone().any(|(_, above)| PROMPTS.contains(&above.text.as_str()));
     let header = read.find_map(|(_, above)| above.list.as_ref().filter(|_| above.is_header));
     let is_below_other_header = header.zip(line.list.as_ref()).is_some_and(|(other, own)| {
         other.separator == own.separator && other.columns != own.columns
@@ -253,7 +257,7 @@ fn ambiguity(lines: &[Line], skipped: &BTreeSet<usize>, place: usize) -> Option<
     } else if line.joined.is_some() && line.text.matches('"').count() == 2 {
         Some(Ambiguity::Quoted)
     } else {
-        is_below_other_header.then_some(Ambiguity::OtherHeader)
+        (is_below_other_header || is_below_prompt).then_some(Ambiguity::OtherHeader)
     }
 }
 
@@ -379,6 +383,11 @@ fn damage_that_leaves_valid_rows_goes_unnoticed() {
     for (ambiguity, text, expected) in [
         (Ambiguity::OtherHeader, "ip,port,host\nh2,6110,node2", "h2:6110"),
         (Ambiguity::OtherHeader, "#ip,port,host\nh2,6110,node2", "h2:6110"),
+        (
+            Ambiguity::OtherHeader,
+            "# columns: host, address, location\na:1,h1.d1b:1,h2.d1",
+            "h1.d1b:1",
+        ),
         (Ambiguity::Truncated, "note,address\n,node1:61", "node1:61"),
         (Ambiguity::Quoted, "address,model\na:1,\"b:1,\"", "a:1"),
         (Ambiguity::Truncated, "note,address\nnote,addres", "addres"),
