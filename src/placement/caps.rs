@@ -142,12 +142,13 @@ fn caps_of_rule(
     let domains = topology.domains(level).len();
     let common_cap = rules.cap_of(rule, level);
     if rule == CapRule::AtMost {
-        // An even cap is never above another cap, so it replaces the common and the named caps. A
-        // volume needs none, since its cap is always 1.
+        // An even cap is never above a cap that the shares keep, so it replaces the named caps. Only a bare
+        // cap can be lower. A volume needs none, since its cap is always 1.
         if let Some(shares) = even_shares
             && level < Level::Volume
         {
-            return Some(shares.even_caps(level, rules));
+            let even_caps = shares.even_caps(level, rules).into_iter();
+            return Some(even_caps.map(|even| even.min(common_cap.unwrap_or(NO_CAP))).collect());
         }
         if topology.has_named_caps(level) {
             let cap_of = |domain| {

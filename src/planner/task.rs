@@ -39,7 +39,7 @@ pub(crate) struct Task<'a> {
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
-    /// The caps of the bare cluster. `None` unless a limit has loosened them.
+    /// The caps of the bare cluster, within those of the rules. `None` unless a limit has loosened them.
     pub(super) bare: Option<Caps>,
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
@@ -123,7 +123,7 @@ impl<'a> Task<'a> {
         let caps = caps_for(goal.rules());
         let spread_caps = caps_for(goal.rules().spread(true));
         let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
-        let bare = in_force.bare().map(|bare| caps_for(bare.spread(false)));
+        let bare = in_force.bare().map(caps_for);
         let floors = Floors::all(&topology, &shares, digits.count(), replicas);
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),

@@ -290,3 +290,22 @@ fn each_strategy_fills_the_small_rack_first() {
         first.decommission_with(&cluster, ["h"], &DecommissionOptions::default(), |_| Some(0));
     assert_eq!(exposed(&first.apply(&plan.unwrap()).unwrap(), &cluster), 3);
 }
+
+/// The even cap of the site `s1` is 1, and so below its bare cap.
+#[test]
+fn each_strategy_keeps_an_even_cap_below_the_bare_cap() {
+    let cluster = topology(
+        "a=s2.r0.h0.v b=s2.r0.h1.v c=s2.r2.h2.v d=s1.r1.h3.v<4 e=s1.r2.h4.v<8 f=s1.r0.h5.v<2 g=s2.r0.h6.v<4",
+    );
+    let rows =
+        (0..16).map(|base| format!("{base:X}: a g {}", if base % 2 == 0 { "f" } else { "d" }));
+    let first = notation::mapping(1, &rows.collect_vec().join("|"));
+    let options = DecommissionOptions::new(Rules::default().spread(true));
+    let greedy = options.clone().strategy(Strategy::FewestBases);
+    for plan in [
+        first.decommission(&cluster, ["a"], &greedy).unwrap(),
+        first.decommission_with(&cluster, ["a"], &options, |_| Some(0)).unwrap(),
+    ] {
+        assert_eq!(plan.verify(&first, &cluster).unwrap().moves(), 16);
+    }
+}
