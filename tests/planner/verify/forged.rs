@@ -9,7 +9,8 @@ mod forgeries;
 use meta0::plans::Verified;
 use meta0::proof::Goal;
 use meta0::{
-    CheckOptions, CheckReport, DeadBases, DecommissionError, Plan, PrefixMapping, Topology,
+    CheckOptions, CheckReport, DeadBases, DecommissionError, Level, Plan, PrefixMapping, Rules,
+    Topology,
 };
 
 pub(crate) use self::forger::Forger;
@@ -18,7 +19,7 @@ use self::forgeries::{Forgery, append_exchange};
 use crate::bands::{Bands, Distance, Kept};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{assert_valid_and_balanced, loads};
-use crate::notation::{rebalancing, with_services};
+use crate::notation::{mapping, rebalancing, topology, with_services};
 use crate::{domains, figures};
 
 #[test]
@@ -72,6 +73,43 @@ fn forge_and_verify(edit: fn(&mut Forger)) -> Tally {
     tally
 }
 
+/// How the held services count in the shares that a plan is made for.
+#[derive(Debug, PartialEq)]
+struct ShareKind {
+    counts_held: bool,
+    is_capped: bool,
+}
+
+impl ShareKind {
+    fn of(plan: &Plan) -> Self {
+        let json = plan.to_json();
+        Self {
+            counts_held: json.contains("\"counts_held\""),
+            is_capped: json.contains("\"capped_shares\""),
+        }
+    }
+}
+
+#[test]
+fn a_plan_with_another_level_is_verified_with_the_kind_of_shares_that_it_states() {
+    let topology = topology(
+        "a=s0.r0.h0.v0 b=s0.r0.h0.v1 c=s0.r0.h1.v1 d=s0.r1.h0.v1 e=s1.r0.h0.v0 f=s1.r0.h1.v2",
+    );
+    let mapping = mapping(1, "");
+    let plan_for = |level| {
+        let rules = Rules::default().level(level).at_most(Level::Site, 3).unwrap();
+        let rules = rules.at_most(Level::Rack, 3).unwrap().at_most(Level::Host, 1).unwrap();
+        mapping.rebalance(&topology, &rebalancing(rules).hold(["a"])).unwrap()
+    };
+    let mut json = serde_json::to_value(plan_for(Level::Host)).unwrap();
+    json["level"] = "volume".into();
+    let forged = Plan::from_json(json.to_string()).unwrap();
+
+    assert!(forged.verify(&mapping, &topology).unwrap().is_minimal());
+    assert_eq!(ShareKind::of(&forged), ShareKind { counts_held: true, is_capped: false });
+    assert!(ShareKind::of(&plan_for(Level::Volume)).is_capped);
+}
+
 /// Compares the result of a verification with a new plan for the same goal.
 #[track_caller]
 fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified) {
@@ -82,9 +120,8 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
 
     let goal = plan.goal().unwrap();
     let Some(best_plan) = plan_without_limits(instance, goal) else { return };
-    // After an edit of its holds, a plan can have other shares than a new one, as stored plans do.
-    let counts_held = |plan: &Plan| plan.to_json().contains("\"counts_held\"");
-    let has_same_shares = counts_held(plan) == counts_held(&best_plan);
+    // After an edit of its goal, a plan can have other shares than a new one, as stored plans do.
+    let has_same_shares = ShareKind::of(plan) == ShareKind::of(&best_plan);
     if let Some(bound) = verified.lower_bound().filter(|_| has_same_shares) {
         assert!(bound <= best_plan.moves(), "{bound} is above {}", best_plan.moves());
     }
@@ -109,7 +146,7 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     if !report.is_valid() || !best_report.is_valid() {
         return;
     }
-    let [own, best] = if counts_held(plan) {
+    let [own, best] = if ShareKind::of(plan).counts_held {
         let kept = Kept::of(plan, mapping, topology, instance.rules);
         let bands =
             Bands::beside(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
