@@ -3,9 +3,9 @@
 
 use meta0::operations::ReplaceOptions;
 use meta0::reports::BreachKind;
-use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions};
+use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules};
 
-use super::{rebalanced, services_to_drain, unrestricted};
+use super::{lettered, rebalanced, services_to_drain, unrestricted};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
 use crate::notation::{self, decommissioning, filled, mapping, rebalancing, rules, show, topology};
@@ -265,4 +265,20 @@ fn a_second_plan_is_empty_if_a_repair_beside_a_hold_has_changed_balanced_loads()
     let after = rebalanced(&before, &topology, &options);
     assert_ne!(after, before);
     assert!(after.rebalance(&topology, &options).unwrap().is_empty());
+}
+
+/// The holds loosen the bare caps, and the even caps without the holds don't fit at every level.
+#[test]
+fn six_replicas_reach_their_bands_if_held_services_loosen_the_caps() {
+    let common =
+        "a=r0.h0.v0 b=r0.h2.v0 c=r2.h0.v0 d=r0.h0.v1 e=r0.h0.v0 f=r1.h1.v0 g=r2.h0.v2 i=r0.h2.v1";
+    let judge = |services: &str, rows: &str, held: &[&str]| {
+        let instance = Instance::new(topology(services), lettered(rows), Rules::new(6).unwrap());
+        assert!(compare_with_oracle(&instance, Restrictions { held, ..Restrictions::default() }));
+    };
+    judge(&format!("{common} h=r0.h0.v1"), "c - - c c - c c c c c - c c c c", &["c", "h"]);
+
+    let down =
+        common.replace(" d=", "!down d=").replace(" g=", "!down g=").replace(" i=", "!down i=");
+    judge(&format!("{down} h=r0.h1.v1"), "cf f f c c f c c cf c c f c c cg c", &["c", "f", "g"]);
 }

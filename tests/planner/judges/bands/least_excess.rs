@@ -30,6 +30,10 @@ pub(super) fn bounds(
     }
     let greed = Greed::new(services, room, bare, total);
     for (index, domain) in greed.domains.iter().enumerate() {
+        // The loads of finer domains don't change the excess. A least load would lift their even caps.
+        if bare.keys().all(|&level| level < domain.level) {
+            continue;
+        }
         let inside = |service: &usize| greed.paths[*service].contains(&index);
         let mut order = (0..services.len()).sorted_by_key(inside).collect_vec();
         let least = greed.loads(&order)[index];

@@ -79,10 +79,8 @@ impl<'a> Room<'a> {
 
     /// The loads of a domain with which the fewest replicas exceed the bare caps.
     pub(super) fn bounds_of(&self, members: &[&Service], level: Level) -> RangeInclusive<usize> {
-        if self.bounds.is_empty() {
-            return 0..=usize::MAX;
-        }
-        self.bounds[&(level, members[0].address().to_owned())].clone()
+        let bounds = self.bounds.get(&(level, members[0].address().to_owned()));
+        bounds.cloned().unwrap_or(0..=usize::MAX)
     }
 
     /// Whether `total` replicas have room, and each domain has room for its least load.
