@@ -239,6 +239,14 @@ pub(crate) struct RawChange<N> {
     pub(crate) to: N,
 }
 
+impl<N> RawChange<N> {
+    /// The same change with other indices for its services.
+    #[inline]
+    pub(crate) fn map<M>(self, index: impl Fn(N) -> M) -> RawChange<M> {
+        RawChange { base: self.base, from: index(self.from), to: index(self.to) }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

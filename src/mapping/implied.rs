@@ -3,7 +3,6 @@
 use super::PrefixMapping;
 use super::json::JsonError;
 use crate::cluster::{Base, Digits, generate_prefixes};
-#[cfg(feature = "review")]
 use crate::util::MappingIndex;
 
 /// # Digits and replicas of a dump
@@ -93,8 +92,13 @@ impl PrefixMapping {
     }
 }
 
-#[cfg(feature = "review")]
 impl PrefixMapping {
+    /// Whether a reader or a guard would take the mapping for one with fewer digits.
+    pub(crate) fn seems_coarser(&self) -> bool {
+        self.coarser_digits().is_some_and(|fits| fits.get() > 0)
+            || self.digits_despite_strays().is_some()
+    }
+
     /// The fewest digits that the mapping fits without at most one in a hundred of its bases, and these
     /// bases. `None` if there are no such digits.
     pub(crate) fn digits_despite_strays(&self) -> Option<(Digits, Vec<Base>)> {
@@ -116,46 +120,23 @@ impl PrefixMapping {
             usual_rows.push(usual);
         }
         // Long ranges of equal bases nearly fit any digits. Only neighbors that differ show them.
-    }
-
-    /// The mapping with fewer digits, in which each base has the services of its first prefix.
-    fn first_prefixes(&self, digits: Digits) -> Self {
-        let step = self.num_bases() / digits.count();
-        let rows = self.table.chunks(self.width.max(1)).step_by(step);
-        let table = rows.flatten().copied().collect();
-        Self::from_table(digits, self.names.clone(), self.width, table)
-            .with_replaced(self.replaced.clone())
-    }
-}
-
-#[cfg(feature = "review")]
-impl PrefixMapping {
-    /// The fewest digits that the mapping fits without at most one in a hundred of its bases, and these
-    /// bases. `None` if there are no such digits.
-    pub(crate) fn digits_despite_strays(&self) -> Option<(Digits, Vec<Base>)> {
-        let mut fewer_digits = (1..self.digits.get()).filter_map(Digits::new);
-        fewer_digits.find_map(|digits| Some((digits, self.strays(digits)?)))
-    }
-
-    fn strays(&self, digits: Digits) -> Option<Vec<Base>> {
-        let step = self.num_bases() / digits.count();
-        let mut strays = Vec::new();
-        let mut usual_rows = Vec::new();
-        for first in (0..self.num_bases()).step_by(step) {
-            let usual = self.majority(first, step);
-            let others = (first..first + step).filter(|&index| self.cells(index) != usual);
-            strays.extend(others.filter_map(|index| self.digits.base(index)));
-            if strays.len() * 100 > self.num_bases() {
-                return None;
+        let mut borders = 0;
+        let mut shifted_borders = 0;
+        for (left, [before, after]) in usual_rows.array_windows().enumerate() {
+            if before != after {
+                let first = (left + 1) * step;
+                borders += 1;
+                shifted_borders +=
+                    usize::from(self.cells(first - 1) == *after || self.cells(first) == *before);
             }
-            usual_rows.push(usual);
         }
-        // Long ranges of equal bases nearly fit any digits. Only neighbors that differ show them.
-        let borders = usual_rows.windows(2).filter(|pair| pair[0] != pair[1]).count();
-        (borders * 4 >= digits.count()).then_some(strays)
+        // A bootstrap on few services makes ranges that end near the borders of such bases, but not on them.
+        let are_ranges = shifted_borders * 8 > borders;
+        (borders * 4 >= digits.count() && !are_ranges).then_some(strays)
     }
 
     /// The mapping with fewer digits, in which each base has the services of most of its prefixes.
+    #[cfg(feature = "review")]
     pub(crate) fn by_majority(&self, digits: Digits) -> Self {
         let step = self.num_bases() / digits.count();
         let rows = (0..self.num_bases()).step_by(step).map(|first| self.majority(first, step));

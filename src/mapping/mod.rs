@@ -41,9 +41,7 @@ pub(crate) use edit::RawChange;
 pub(crate) use from_rows::GatheredRows;
 pub(crate) use known_names::{Declined, KnownNames};
 pub(crate) use packed_name::PackedName;
-pub(crate) use quorum::{
-    Danger, can_restore_quorum, least_up, moves_to_quorum, replicas_to_replace,
-};
+pub(crate) use quorum::{can_restore_quorum, least_up};
 pub(crate) use resolve::Alias;
 pub(crate) use rows::{NameLoads, by_width, distinct, map_row, with_rows};
 

@@ -1,72 +1,12 @@
 //! Finds bases without a quorum, and bases that can't be copied, from the services that are up.
 
-use std::cmp::Reverse;
-
 use super::{PrefixMapping, distinct};
-use crate::cluster::{Base, Level, Topology};
+use crate::cluster::{Base, Topology};
 use crate::util::MappingIndex;
-
-/// How urgently a base needs a copy. The most urgent sorts first. Limited plans, divided waves and
-/// runs follow this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Danger {
-    NoQuorum {
-        up: usize,
-    },
-    /// It has no data left to lose. So a limited plan treats it as any invalid base.
-    NoReplicaUp,
-    /// Some replicas are on services that are down or unknown.
-    ReplicasDown {
-        up: usize,
-    },
-    /// One domain of this level has all replicas, so its loss destroys the base. A host is lost more often
-    /// than a site.
-    Confined(Reverse<Level>),
-    None,
-}
-
-impl Danger {
-    /// The danger that the services which are down cause.
-    pub(crate) const fn of(replicas: usize, up: usize) -> Self {
-        if up == 0 {
-            Self::NoReplicaUp
-        } else if up <= replicas / 2 {
-            Self::NoQuorum { up }
-        } else if up < replicas {
-            Self::ReplicasDown { up }
-        } else {
-            Self::None
-        }
-    }
-}
-
-/// The number of replicas that are down, and that a copy can replace. Those beyond the `wanted`
-/// number only have to be removed, and `held_down` have to stay.
-pub(crate) fn replicas_to_replace(
-    replicas: usize,
-    up: usize,
-    held_down: usize,
-    wanted: usize,
-) -> usize {
-    if up == 0 { 0 } else { replicas.min(wanted).saturating_sub(up + held_down) }
-}
 
 /// Whether a base has no quorum, but still has a replica up from which the others can be copied.
 pub(crate) const fn can_restore_quorum(replicas: usize, up: usize) -> bool {
     up > 0 && up <= replicas / 2
-}
-
-/// The number of new replicas that restore the quorum of a base. `None` if the base has a quorum,
-/// or if no replica is up.
-///
-/// The base has `replicas` replicas, of which `up` are up, and should have at most `wanted`.
-pub(crate) fn moves_to_quorum(replicas: usize, up: usize, wanted: usize) -> Option<usize> {
-    if !can_restore_quorum(replicas, up) {
-        return None;
-    }
-    let quorum = replicas.min(wanted) / 2 + 1;
-    // Dropping surplus replicas is never enough: without a master, no service can leave the base.
-    Some(quorum.saturating_sub(up).max(1))
 }
 
 /// The minimum number of replicas that are up after a plan, so that a base keeps its quorum and

@@ -4,14 +4,14 @@
 //! 2. [`Task::survey`] counts the loads, and finds the bases that break a rule.
 //! 3. [`Task::solve`] finds the moves by a minimum-cost flow, and puts those of each base in order.
 //! 4. [`Task::prove`] computes the lower bound that shows them to be the fewest.
-//!
-//! A limit on moves replaces only step 3.
+//! 5. [`Task::limited_plan`] puts the moves in order, cuts them at a limit, and makes the waves.
 
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
+use crate::plan::order::MoveLimits;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{CompletePlan, MoveLimits, RebalanceError, Task};
+use crate::planner::{CompletePlan, RebalanceError, Task};
 use crate::proof::Goal;
 
 impl PrefixMapping {
@@ -19,8 +19,8 @@ impl PrefixMapping {
     ///
     /// With held services or bases, the plan minimizes exactly, in this order:
     /// [broken rules](crate::reports::BreachKind), the distance of services from their bands, that
-    /// of domains, and moves. [Limited moves](RebalanceOptions::max_moves) have their own
-    /// guarantees.
+    /// of domains, and moves. A [limit on moves](RebalanceOptions::max_moves) gives the first part of
+    /// this plan.
     ///
     /// If a minimal plan makes no base more [crowded](crate::reports::Spread), the result is such a
     /// plan. Otherwise few crowded bases are preferred. Further preferences are bases that a run
@@ -69,13 +69,11 @@ impl Task<'_> {
     pub(crate) fn rebalance(&self) -> Plan {
         let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
         let survey = self.survey();
-        let breaches = !survey.broken.is_empty();
-        let solution = match MoveLimits::of(options, &survey) {
-            None => self.solve(survey),
-            Some(limits) => self.solve_within(survey, limits),
-        };
+        let keeps_caps = survey.broken.is_empty();
+        let limits = MoveLimits::of(options);
+        let solution = self.solve_per_base(survey, limits.per_base);
         let proof = self.prove(&solution);
-        let plan = self.plan_beside(solution.changes, Some(proof), breaches);
+        let plan = self.limited_plan(solution.changes, proof, limits, keeps_caps);
 
         let Some(complete) = solution.complete else { return plan };
         match self.shortfall(&plan, &complete, options) {
@@ -104,17 +102,11 @@ impl Task<'_> {
             return None;
         }
 
-        let budget = options.get_max_moves().and_then(|max_moves| {
-            let proof = (&complete.potentials, plan.lower_bound()?);
-            let changed_bases = plan.changed_flags();
-            self.terms().budget((&after, &changed_bases), proof, max_moves)
-        });
         Some(Shortfall {
             report,
             held: options.hold.clone(),
             held_bases: options.hold_bases.clone(),
             moves: omitted_moves,
-            budget,
         })
     }
 }

@@ -20,8 +20,7 @@ use crate::util::{Brief, Uncompared, debug_struct};
 /// |---|---|---|
 /// | none, [`tolerance`](Self::tolerance), [`drain`](Self::drain) | has the fewest moves | nothing |
 /// | [`hold`](Self::hold), [`hold_bases`](Self::hold_bases) | has the fewest broken rules, then the loads nearest to their bands, then the fewest moves | rules that held replicas break, loads outside their bands |
-/// | [`max_moves`](Self::max_moves) | restores quorums, then makes bases valid, then relieves the fullest services, and has a proven limit on what other plans could do. Nothing gets worse, except a load that a repair beside a hold needs | the rest |
-/// | [`max_moves_per_base`](Self::max_moves_per_base) | does the same, without a proven limit | the rest |
+/// | [`max_moves`](Self::max_moves), [`max_moves_per_base`](Self::max_moves_per_base) | is the first part of the complete plan, the worst dangers first | the rest |
 ///
 /// [`Plan::shortfall`] lists what is left, with the reasons.
 ///
@@ -243,22 +242,22 @@ impl RebalanceOptions {
 
     /// Sets the maximum number of moves. Defaults to no limit.
     ///
-    /// The plan first restores the quorum of bases that still have a replica on a service that is
-    /// up. Then it replaces the replicas that are down or unknown, in the bases with the fewest replicas
-    /// up first, and all of one base together. Then it makes bases valid. Then it balances the loads:
-    /// first those above their maximum, then the highest for their weight.
+    /// The plan is the first part of the complete plan. So the rest is minimal too, and a series of limited
+    /// plans has as many moves as the complete plan. All plans and their waves have this order:
     ///
-    /// No base and no load ends up worse than before, since the cluster may stay in this state.
-    /// There is one exception: if services or bases are held, a load may get further from its band
-    /// if other bases would otherwise stay invalid.
+    /// 1. Restore the quorum of bases that have a replica up.
+    /// 2. Replace replicas that are down or unknown, in the bases with the fewest replicas up first.
+    /// 3. Give a second host, then rack, then site to each base that one loss destroys, if its caps demand this.
+    /// 4. Make bases valid, those that need the fewest moves first. This empties drained services.
+    /// 5. Balance the loads: first those above their maximum, then the highest for their weight.
     ///
-    /// The plan is found by heuristics. [`Shortfall::budget`](crate::plans::Shortfall::budget)
-    /// tells what its moves achieve, and has a proven limit for all plans with as many moves. Most
-    /// plans reach this limit. A larger maximum can occasionally give a worse plan.
+    /// A move of the steps 4 and 5 takes a service at most one replica above its band and its old load. No
+    /// service ends above its maximum load and its old load. A move waits for this room, and the moves that
+    /// make it come forward.
     ///
-    /// A limited plan is usually a part of the unlimited plan. Otherwise, several limited plans, one
-    /// after another, may have more moves in total. A very low limit may never complete changes
-    /// that need several moves together.
+    /// No base ends up worse than before, since the cluster may stay in this state. So some changes are made
+    /// together, such as two further replicas of a base that would be less safe with only one. A lower limit
+    /// gives an empty plan.
     ///
     /// # Examples
     ///
@@ -281,8 +280,8 @@ impl RebalanceOptions {
 
     /// Sets the maximum number of moves of each base. Defaults to no limit.
     ///
-    /// The plan makes its moves in the same order as with [`max_moves`](Self::max_moves), and keeps
-    /// the same promises.
+    /// The plan is a part of a complete plan that gives each base few moves. It has the order and the
+    /// guarantees of [`max_moves`](Self::max_moves).
     ///
     /// # Examples
     ///

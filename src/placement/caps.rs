@@ -81,7 +81,7 @@ impl DomainCaps {
     }
 
     /// The cap of a domain, if it binds.
-    #[cfg(feature = "review")]
+    #[inline]
     pub(crate) fn binding(&self, level: Level, domain: usize) -> Option<u16> {
         match self.binding[level.index()][domain] {
             NO_CAP => None,

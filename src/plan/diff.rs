@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use thiserror::Error;
 
+use super::schedule::layers;
 use super::{Origin, Plan};
 use crate::cluster::{Digits, Topology};
 use crate::mapping::{PrefixMapping, RawChange};
@@ -90,7 +91,7 @@ impl PrefixMapping {
                 }
             }
         }
-        let plan = Plan::new(self, names, changes, Origin::Diff)
+        let plan = Plan::new(self, names, &changes, &layers(&changes), Origin::Diff)
             .with_aliases(self.replaced_in_either(other));
         Ok(match cluster {
             Some(cluster) => plan.starting_on(self, cluster),

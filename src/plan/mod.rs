@@ -12,7 +12,6 @@ mod wave;
 mod goal;
 mod settings;
 mod starting_empty;
-mod urgency;
 mod verify;
 
 mod subject;
@@ -31,6 +30,7 @@ mod obstacles;
 pub(crate) mod course;
 mod display;
 mod left_out;
+pub(crate) mod order;
 pub(crate) mod ownership;
 #[cfg(feature = "review")]
 mod peaks;
@@ -40,7 +40,7 @@ mod shortfall;
 
 use std::fmt;
 
-use schedule::{Capacity, Schedule};
+use schedule::Schedule;
 
 use crate::cluster::{Base, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
@@ -168,16 +168,17 @@ impl Digests {
 }
 
 impl Plan {
-    /// Creates a plan for `mapping`. The `names` ascend. The changes of a base are adjacent, in the
-    /// order in which they have to happen.
+    /// Creates a plan for `mapping`. The `names` ascend. The changes ascend by base, and `waves` has the
+    /// wave of each.
     pub(crate) fn new(
         mapping: &PrefixMapping,
         names: Vec<Box<str>>,
-        changes: Vec<RawChange<PlanIndex>>,
+        changes: &[RawChange<PlanIndex>],
+        waves: &[usize],
         origin: Origin,
     ) -> Self {
-        let (before, after) = mapping.digests(&names, &changes);
-        let schedule = schedule::arrange(changes, 0, Capacity::unlimited());
+        let (before, after) = mapping.digests(&names, changes);
+        let schedule = Schedule::new(changes, waves);
         Self::from_waves(mapping.digits(), names, schedule, Digests { before, after }, origin)
     }
 
@@ -262,6 +263,13 @@ impl Plan {
             flags[usize::from(change.base)] = true;
         }
         flags
+    }
+
+    /// The changes, sorted by base. Those of one base stay in order.
+    fn changes_by_base(&self) -> Vec<RawChange<PlanIndex>> {
+        let mut changes = self.changes.clone();
+        changes.sort_by_key(|change| change.base);
+        changes
     }
 
     /// The indices of the changes, sorted by base. Those of one base stay in order.

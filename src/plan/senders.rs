@@ -185,9 +185,7 @@ impl Plan {
         let mapping = mapping.renamed(&self.aliases);
         let mapping_sites = Sites::new(mapping.boxed_names(), topology);
         let plan_sites = Sites::new(&self.names, topology);
-        // The sort is stable, so the changes of a base stay in order.
-        let mut changes = self.changes.clone();
-        changes.sort_by_key(|change| change.base);
+        let changes = self.changes_by_base();
 
         let mut copies = 0;
         let mut live_sites = Vec::new();

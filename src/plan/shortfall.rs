@@ -6,7 +6,6 @@ use serde::Serialize;
 
 use crate::check::CheckReport;
 use crate::cluster::Base;
-use crate::proof::Budget;
 use crate::util::{Brief, Shown, debug_struct, first_few, plural};
 
 /// The maximum number of held services that the text names.
@@ -15,7 +14,7 @@ const MAX_NAMED_SERVICES: usize = 3;
 /// The problems that a plan leaves because of its restrictions.
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
-/// `held_bases`, `moves` and `budget`.
+/// `held_bases` and `moves`.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Shortfall {
@@ -30,31 +29,12 @@ pub struct Shortfall {
     /// The number of moves of the complete plan, minus those of this plan. It is 0 without limits
     /// on moves.
     pub moves: usize,
-    /// A comparison with all other plans that have as many moves.
-    ///
-    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or
-    /// bases are held and the maximum allows the complete plan.
-    ///
-    /// # Examples
-    ///
-    /// A drain needs 12 moves. No 5 moves repair more than the 5 bases of this plan:
-    ///
-    /// ```
-    #[doc = crate::util::example!(mapping)]
-    ///
-    /// let plan = mapping.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["s4"]).max_moves(5))?;
-    /// let budget = plan.shortfall().and_then(|left| left.budget).unwrap();
-    /// assert_eq!((budget.to_mend_before, budget.to_mend), (12, 7));
-    /// assert!(budget.is_best());
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    pub budget: Option<Budget>,
 }
 
 impl fmt::Debug for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shortfall {
-            report, held: Brief(held), held_bases: Brief(held_bases), moves, budget,
+            report, held: Brief(held), held_bases: Brief(held_bases), moves,
         }}
     }
 }

@@ -10,12 +10,12 @@ use std::ops::Range;
 use serde::Serialize;
 
 use super::Plan;
-use super::schedule::{Capacity, arrange};
+use super::order::Order;
+use super::schedule::{Capacity, Schedule};
 use super::senders::{Candidates, Senders};
-use super::urgency::{SPREAD, Urgency, most_urgent_first};
 use crate::cluster::{Base, Topology};
-use crate::mapping::{PrefixMapping, RawChange};
-use crate::util::{Lists, PlanIndex, Shown, padded};
+use crate::mapping::PrefixMapping;
+use crate::util::{Shown, padded};
 
 /// One change of a base: a replica is moved, added or removed.
 ///
@@ -89,9 +89,9 @@ impl<'a> Wave<'a> {
 impl Plan {
     /// The waves of the plan, in order. None is empty.
     ///
-    /// Their number is the minimum: the number of changes of the most changed base. After
-    /// [`Plan::max_per_live_service`] there may be more. And if the copy of a replica that is down would
-    /// wait for a wave with healthy changes, such copies get the first waves alone. Takes `O(1)`.
+    /// Each step of the [order](crate::RebalanceOptions::max_moves) has its own waves, as many as a base has
+    /// changes in it. So a plain growth has one wave. Further waves keep the loads within their limits, and
+    /// finish bases that have to pass a less safe state before others begin. Takes `O(1)`.
     ///
     /// # Examples
     ///
@@ -130,6 +130,15 @@ impl Plan {
         self.end_of(wave)..self.end_of(wave + 1)
     }
 
+    /// The same changes, with the first change of each base in the first wave, and so on.
+    #[cfg(feature = "review")]
+    pub(crate) fn in_layers(&self) -> Self {
+        let changes = self.changes_by_base();
+        let Schedule { changes, ends } =
+            Schedule::new(&changes, &super::schedule::layers(&changes));
+        Self { changes, ends, ..self.clone() }
+    }
+
     /// Returns the same changes in waves with at most `most` changes to and from each service.
     ///
     /// In each wave, a service receives at most `most` replicas, and sends at most `most`. `0`
@@ -139,10 +148,10 @@ impl Plan {
     /// - If the service that loses a replica is down, a peer sends the copy, from
     ///   the site of the receiver if one is there. The copies are divided evenly among these peers.
     ///   So the repair of a dead service can take far fewer waves.
-    /// - The changes of bases in danger are placed first, in the order of
-    ///   [`Plan::max_per_wave`]. So they get the first waves with room. Other changes share these waves.
+    /// - The waves follow the [order](crate::RebalanceOptions::max_moves) of the plan. So a change also
+    ///   waits for the earlier steps, and for the moves that make room on its receiver.
     ///
-    /// `mapping` is the one that the plan is for. If it has other digits, no base is placed first.
+    /// `mapping` is the one that the plan is for. If it has other digits, it counts as empty.
     ///
     /// Takes a pass over the mapping, and `O(changes * log(changes))`, unless `most` is much smaller than
     /// the number of changes of one service. Then there are many full waves to skip, 64 at a time.
@@ -175,156 +184,44 @@ impl Plan {
         mapping: &PrefixMapping,
         topology: &Topology,
     ) -> Self {
-        let mut changes = std::mem::take(&mut self.changes);
-        // The changes are in wave order, so a stable sort keeps the order within a base.
-        sort_by_base(&mut changes);
-
-        let mut urgent = 0;
+        let changes = self.changes_by_base();
         let mut capacity = Capacity::unlimited();
         if most != usize::MAX {
-            // The senders are chosen while the changes still ascend by base.
             let renamed = mapping.renamed(&self.aliases);
-            let mut senders =
+            let senders =
                 Senders::balanced(Candidates::in_cluster(&self, &changes, &renamed, topology));
-            let urgencies = self.urgencies(&changes, mapping, topology);
-            urgent = urgencies.iter().filter(|&&urgency| urgency != Urgency::NONE).count();
-            let order = most_urgent_first(&urgencies);
-            changes = reordered(&changes, &order);
-            senders.by_change = reordered(&senders.by_change, &order);
-            capacity = Capacity::new(senders, self.names.len(), most.max(1));
+            capacity = Capacity::new(&changes, senders, self.names.len(), most.max(1));
         }
-
-        let schedule = arrange(changes, urgent, capacity);
-        self.changes = schedule.changes;
-        self.ends = schedule.ends;
-        self.with_sorted_waves()
+        let waves = self.with_cluster(&changes, (mapping, topology), |cluster, changes| {
+            Order::new(cluster, changes).waves(capacity)
+        });
+        Schedule { changes: self.changes, ends: self.ends } = Schedule::new(&changes, &waves);
+        self
     }
 
     /// Returns the same changes in waves of at most `most` changes each. `0` counts as 1.
     ///
-    /// The changes that replace a service that is down or unknown get the first waves: those of bases
-    /// without a quorum, and then of those with the fewest replicas up. Those come next that give a base
-    /// a second host, then rack, then site.
+    /// Each wave is divided in the [order](crate::RebalanceOptions::max_moves) of the plan. So the bases
+    /// in the greatest danger and the fullest services come first.
     ///
     /// Limits per service still hold. Set them first, since [`Plan::max_per_live_service`] makes all
     /// waves again. `mapping` is the one that the plan is for. Takes a sort of the changes.
-    pub fn max_per_wave(self, most: usize, mapping: &PrefixMapping, topology: &Topology) -> Self {
+    pub fn max_per_wave(
+        mut self,
+        most: usize,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Self {
         if self.waves().all(|wave| wave.len() <= most) {
             return self;
         }
-        let order = most_urgent_first(&self.urgencies(&self.changes, mapping, topology));
-        self.in_order(&order).divided(most).with_sorted_waves()
-    }
-
-    /// Divides each wave into parts of at most `most` changes.
-    fn divided(mut self, most: usize) -> Self {
-        let mut start = 0;
-        let mut ends = Vec::with_capacity(self.ends.len());
-        for end in self.ends {
-            // Each part of the wave ends where the next part starts.
-            let part_starts = (start..end).step_by(most.max(1));
-            ends.extend(part_starts.skip(1));
-            ends.push(end);
-            start = end;
-        }
-        self.ends = ends;
-        self
-    }
-
-    /// Gives the urgent changes waves of their own, if one of them would wait for a less urgent one. With
-    /// `has_confined`, those are urgent too that take a base out of its only domain.
-    pub(crate) fn with_urgent_waves(
-        self,
-        mapping: &PrefixMapping,
-        topology: &Topology,
-        has_confined: bool,
-    ) -> Self {
-        let late_repair = self.last_late_repair(topology);
-        if !has_confined && late_repair.is_none() {
-            return self;
-        }
-        // Replicas that are down have the stage 0. A run orders them by itself.
-        let mut stages = if has_confined {
-            self.distances(&self.changes, mapping, topology)
-        } else {
-            vec![SPREAD; self.changes.len()]
-        };
-        for stage in &mut stages {
-            *stage += 1;
-        }
-        for index in self.urgent_in_outage(mapping, topology) {
-            stages[index] = 0;
-        }
-        let earlier = late_repair.map_or(0, |last| self.end_of(self.wave_of(last)));
-        if !has_confined && stages[..earlier].iter().all(|&stage| stage == 0) {
-            return self;
-        }
-
-        let waves = self.ends.len();
-        let parts = (0..waves).flat_map(|wave| {
-            let range = self.wave_range(wave);
-            let of_wave = stages[range.clone()].iter().zip(&self.changes[range]);
-            of_wave.map(move |(&stage, &change)| (usize::from(stage) * waves + wave, change))
+        let by_base = self.order_by_base();
+        let changes: Vec<_> = by_base.iter().map(|&index| self.changes[index]).collect();
+        let old_waves = by_base.iter().map(|&index| self.ends.partition_point(|&end| end <= index));
+        let waves = self.with_cluster(&changes, (mapping, topology), |cluster, changes| {
+            Order::divide(cluster, changes, old_waves, most.max(1))
         });
-        let count = usize::from(SPREAD + 2) * waves;
-        let (changes, mut ends) = Lists::sorted(count, parts, self.changes[0]).into_parts();
-        ends.dedup();
-        ends.retain(|&end| end > 0);
-        Self { changes, ends, ..self }
-    }
-
-    /// The indices of the changes that are urgent since services are down.
-    fn urgent_in_outage(&self, mapping: &PrefixMapping, topology: &Topology) -> Vec<usize> {
-        if !topology.are_up(&topology.locate(mapping.boxed_names())).contains(&false) {
-            return Vec::new();
-        }
-        let urgencies = self.urgencies_of_outage(&self.changes, mapping, topology);
-        (0..urgencies.len()).filter(|&index| urgencies[index] != Urgency::NONE).collect()
-    }
-
-    /// The index of the last change that replaces a service that is down, unless it is in the first wave.
-    fn last_late_repair(&self, topology: &Topology) -> Option<usize> {
-        let start = self.end_of(1);
-        let is_up = topology.are_up(&topology.locate(&self.names));
-        let replaces_down = |change: &RawChange<PlanIndex>| {
-            change.to.is_some() && is_up.get(change.from.index()) == Some(&false)
-        };
-        Some(start + self.changes[start..].iter().rposition(replaces_down)?)
-    }
-
-    /// The wave of the change with this index.
-    fn wave_of(&self, index: usize) -> usize {
-        self.ends.partition_point(|&end| end <= index)
-    }
-
-    /// Reorders the changes. Each new wave is a part of an old one, so it keeps the limits per
-    /// service.
-    fn in_order(mut self, order: &[usize]) -> Self {
-        let mut end = 0;
-        let mut ends = Vec::new();
-        for part in order.chunk_by(|&a, &b| self.wave_of(a) == self.wave_of(b)) {
-            end += part.len();
-            ends.push(end);
-        }
-        self.changes = reordered(&self.changes, order);
-        self.ends = ends;
+        Schedule { changes: self.changes, ends: self.ends } = Schedule::new(&changes, &waves);
         self
     }
-
-    /// Urgent changes are placed first, but a wave has to ascend by base.
-    fn with_sorted_waves(mut self) -> Self {
-        for wave in 0..self.ends.len() {
-            let range = self.wave_range(wave);
-            sort_by_base(&mut self.changes[range]);
-        }
-        self
-    }
-}
-
-fn reordered<T: Copy>(items: &[T], order: &[usize]) -> Vec<T> {
-    order.iter().map(|&index| items[index]).collect()
-}
-
-fn sort_by_base(changes: &mut [RawChange<PlanIndex>]) {
-    changes.sort_by_key(|change| change.base);
 }

@@ -7,9 +7,9 @@
 //! 3. [`flow`] solves the problem. It uses only integers.
 //! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base
 //!    in order.
+//! 5. [`ordered`] cuts the changes at a limit on moves, and divides them into waves.
 //!
-//! If moves are limited, [`limited`] makes a plan with heuristics. [`strategy`] places the replicas
-//! of a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses
+//! [`strategy`] places the replicas of a decommission without a flow. The code that checks proofs, [`proof`](crate::proof), uses
 //! none of these modules.
 //!
 //! # Terms
@@ -35,9 +35,9 @@ mod caps;
 mod data;
 mod error;
 mod flow;
-pub(crate) mod limited;
 mod load_nodes;
 mod names;
+mod ordered;
 mod pairing;
 mod roles;
 mod room;
@@ -45,17 +45,22 @@ mod sequence;
 mod solve;
 mod strategy;
 mod survey;
+#[cfg(feature = "review")]
+mod tally;
 mod task;
 
 pub use error::RebalanceError;
 pub use strategy::{Candidate, Freed};
 
 pub(crate) use crate::proof::Role;
-pub(crate) use limited::MoveLimits;
 pub(crate) use names::Selection;
+#[cfg(feature = "review")]
+pub(crate) use ordered::order;
 pub(crate) use solve::{CompletePlan, Solution, count_moves};
 pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
+#[cfg(feature = "review")]
+pub(crate) use tally::Tally;
 pub(crate) use task::Task;
 
 #[cfg(test)]

@@ -274,7 +274,7 @@ pub(crate) fn broken_by(places: &[Place], caps: &Caps) -> RuleSet {
     broken.map(|broken| broken.rule).collect()
 }
 
-/// The waivers by base. A limited plan looks them up for each arc, and copies all for each try.
+/// The waivers by base.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Waivers {
     /// It ends with the last base that has ever had a waiver.
@@ -292,10 +292,6 @@ impl Waivers {
         self.by_base.get(base)?.as_ref()
     }
 
-    pub(crate) fn get_mut(&mut self, base: usize) -> Option<&mut Waiver> {
-        self.by_base.get_mut(base)?.as_mut().map(Rc::make_mut)
-    }
-
     pub(crate) fn insert(&mut self, base: usize, waiver: Rc<Waiver>) {
         if self.by_base.len() <= base {
             self.by_base.resize(base + 1, None);
@@ -303,12 +299,6 @@ impl Waivers {
         if self.by_base[base].replace(waiver).is_none() {
             self.count += 1;
         }
-    }
-
-    pub(crate) fn remove(&mut self, base: usize) -> Option<Rc<Waiver>> {
-        let waiver = self.by_base.get_mut(base)?.take()?;
-        self.count -= 1;
-        Some(waiver)
     }
 }
 
@@ -318,9 +308,6 @@ pub(crate) struct Waiver {
     pub(crate) rules: RuleSet,
     /// In each domain of a waived rule, the base may have as many replicas as are listed here.
     pub(crate) had: Vec<Place>,
-    /// Leaving replicas that a limited plan keeps. They take room, but aren't in the table of the
-    /// flow.
-    pub(crate) stays: Vec<Place>,
 }
 
 impl Waiver {
@@ -456,7 +443,7 @@ mod tests {
             let open: Vec<_> = caps.open().collect();
             let capacity = Capacity::new(&caps);
             for rules in RuleSet::ALL {
-                let waiver = Waiver { rules, had: all.clone(), stays: Vec::new() };
+                let waiver = Waiver { rules, had: all.clone() };
                 let allows =
                     |held: &[Place], place| waiver.allows(&held.iter().copied(), place, &caps);
                 let expected = max_added(&open, &kept, allows);

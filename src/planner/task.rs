@@ -13,7 +13,6 @@ use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, distinct};
 use crate::options::{DeadBases, MissingBases};
 use crate::placement::{DomainCaps, RulesInForce, Shares, Unsatisfiable};
-use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Place, PlanIndex, TaskIndex};
 
@@ -25,7 +24,7 @@ pub(crate) struct Task<'a> {
     /// The place of each name of the mapping.
     places: Vec<Place>,
     /// Service IDs that the mapping had in place of addresses, or still has in its file.
-    aliases: Vec<Alias>,
+    pub(super) aliases: Vec<Alias>,
     /// The topology, with drained services unavailable.
     pub(crate) topology: Cow<'a, Topology>,
     /// The goal. Each name in it is an address, or a name that only the mapping has. Names and
@@ -39,6 +38,8 @@ pub(crate) struct Task<'a> {
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
     pub(crate) caps: Caps,
+    /// The same caps by level.
+    pub(super) domain_caps: DomainCaps,
     /// The caps of the bare cluster, within those of the rules. `None` unless a limit has loosened them.
     pub(super) bare: Option<Caps>,
     /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
@@ -120,7 +121,8 @@ impl<'a> Task<'a> {
             let domain_caps = DomainCaps::new(&topology, rules, Some(&shares));
             Caps::new(&topology, &domain_caps, open_flags.clone())
         };
-        let caps = caps_for(goal.rules());
+        let domain_caps = DomainCaps::new(&topology, goal.rules(), Some(&shares));
+        let caps = Caps::new(&topology, &domain_caps, open_flags.clone());
         let spread_caps = caps_for(goal.rules().spread(true));
         let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
         let bare = in_force.bare().map(caps_for);
@@ -142,6 +144,7 @@ impl<'a> Task<'a> {
             ids,
             roles,
             caps,
+            domain_caps,
             bare,
             even,
             replicas,
@@ -193,11 +196,6 @@ impl<'a> Task<'a> {
         counts
     }
 
-    /// The even caps.
-    pub(super) fn even(&self) -> &Caps {
-        self.even.as_ref().unwrap_or(&self.caps)
-    }
-
     /// The task index of a name; none if neither the topology nor the mapping has the name.
     pub(crate) fn id(&self, name: &str) -> TaskIndex {
         if let Some(service) = self.topology.find(name) {
@@ -222,59 +220,8 @@ impl<'a> Task<'a> {
         names
     }
 
-    /// Makes the plan of these changes. Those of a base are adjacent and in order.
-    pub(crate) fn plan(&self, changes: Vec<RawChange<TaskIndex>>, proof: Option<Proof>) -> Plan {
-        self.plan_beside(changes, proof, true)
-    }
-
-    /// Like [`Task::plan`]. If no base has `breaches` of the caps, none is in one domain, which saves a pass.
-    pub(crate) fn plan_beside(
-        &self,
-        changes: Vec<RawChange<TaskIndex>>,
-        proof: Option<Proof>,
-        breaches: bool,
-    ) -> Plan {
-        let origin = Origin::Goal(Box::new(self.goal.clone()));
-        let settings = Settings::of(&self.topology, &self.shares);
-        let has_confined =
-            breaches && changes.iter().any(|change| self.confinement(change.base.into()).is_some());
-        let plan = self.plan_from(origin, changes, proof).with_settings(settings);
-        if !has_confined && self.ids.by_name.iter().all(|&id| self.caps.is_up(id)) {
-            return plan;
-        }
-        plan.with_urgent_waves(&self.mapping, &self.topology, has_confined)
-    }
-
-    /// The finest level at which one domain has all replicas of a base, if the caps demand a second one.
-    #[inline]
-    pub(crate) fn confinement(&self, base: usize) -> Option<Level> {
-        let places = || self.ids_of(base).map(|id| self.ids.place(id));
-        let first = places().next()?;
-        let mut domains = self.caps.tiers.iter().rev().filter_map(|tier| tier.around(first));
-        let widest = domains.find(|domain| domain.cap < self.replicas)?;
-        if !places().all(|place| widest.has(place)) {
-            return None;
-        }
-        self.topology.common_level(places())
-    }
-
-    /// Like `plan`, for any origin.
-    pub(crate) fn plan_from(
-        &self,
-        origin: Origin,
-        changes: Vec<RawChange<TaskIndex>>,
-        proof: Option<Proof>,
-    ) -> Plan {
-        let (names, changes) = self.number_names(changes);
-        let mut plan = Plan::new(&self.mapping, names, changes, origin);
-        if let Some(proof) = proof {
-            plan = plan.with_proof(proof);
-        }
-        plan.with_aliases(self.aliases.clone()).starting_on(&self.mapping, &self.topology)
-    }
-
     /// Turns task indices into plan indices. Returns the names that the changes use, ascending.
-    fn number_names(
+    pub(super) fn number_names(
         &self,
         changes: Vec<RawChange<TaskIndex>>,
     ) -> (Vec<Box<str>>, Vec<RawChange<PlanIndex>>) {
@@ -297,11 +244,7 @@ impl<'a> Task<'a> {
         for (index, id) in used_ids.iter().enumerate() {
             plan_indices[id.index()] = PlanIndex::new(index);
         }
-        let renumber = |change: RawChange<TaskIndex>| RawChange {
-            base: change.base,
-            from: plan_indices[slot(change.from)],
-            to: plan_indices[slot(change.to)],
-        };
+        let renumber = |change: RawChange<TaskIndex>| change.map(|id| plan_indices[slot(id)]);
         (names, changes.into_iter().map(renumber).collect())
     }
 }

@@ -7,7 +7,7 @@ mod certificate;
 mod goal;
 mod in_force;
 
-pub use certificate::{Budget, Certificate, CertificateError};
+pub use certificate::{Certificate, CertificateError};
 pub use goal::Goal;
 
 pub(crate) use certificate::{

@@ -1,6 +1,4 @@
-//! The curve of a rebalance: the best result for each number of moves.
-//!
-//! `src/planner/limited/curve.rs` describes the algorithm, and why no plan is better.
+//! The curve of a rebalance: the result of each limit on moves.
 
 use std::fmt;
 
@@ -10,43 +8,26 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::cluster::{PREFIXES, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
-use crate::planner::limited::curve::Milestone;
-use crate::planner::{RebalanceError, Task};
-use crate::proof::{Certificate, Goal};
-use crate::util::{Limit, distinct_sorted, plural};
+use crate::planner::{RebalanceError, Tally, Task, order};
+use crate::proof::Goal;
+use crate::util::{Limit, distinct_sorted};
 
-/// The printed curve has a row for each of its points, and for this many equal steps.
+/// The summary of a curve has this many equal steps.
 const STEPS: usize = 10;
 
 /// The length of the longest bar, in characters.
 const LONGEST_BAR: usize = 40;
 
-/// The best result of any plan for each number of moves, on the way to a valid and balanced
-/// mapping.
+/// The result of each [maximum number of moves](RebalanceOptions::max_moves), on the way to a valid and
+/// balanced mapping.
 ///
-/// The best result has the most valid bases. Among equal ones, it has the fewest *misplaced*
-/// replicas: those that still have to move before all loads are in their bands, if each could go to
-/// any service.
-///
-/// A plan with a maximum number of moves first restores quorums, and replaces the replicas that
-/// are down. So while there are invalid bases, it may leave more of them
-/// than the curve shows.
-///
-/// Prints as a table with a bar for the misplaced replicas. Serializes as an object with the keys
-/// `to_revive`, `moves_to_revive` and `points`. Each point has `moves`, `to_mend`, `misplaced`,
-/// `price` and `certificate`.
+/// Prints its [summary](Curve::summary) as a table, with a bar for the misplaced replicas. Serializes as an
+/// object with the key `points`. Each point has `moves`, `invalid` and `misplaced`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Curve {
-    /// The number of bases without a quorum that still have a replica on a service that is up.
-    ///
-    /// A plan with a maximum number of moves restores their quorum first. 0 if services or bases
-    /// are held, since these bases are not counted then.
-    pub to_revive: usize,
-    /// The number of moves that restore the quorum of these bases.
-    pub moves_to_revive: usize,
-    /// The points after which each further move achieves less, from no moves to the complete plan.
-    /// Between two points, the curve is a straight line.
+    /// A point for each limited plan, from no moves to the complete plan. Moves that are only made together
+    /// have no point between them.
     #[serde(deserialize_with = "ascending")]
     pub points: Vec<CurvePoint>,
 }
@@ -54,51 +35,36 @@ pub struct Curve {
 /// Reads the points of a curve. They must start at 0 moves, and ascend.
 fn ascending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<CurvePoint>, D::Error> {
     let points = Vec::<CurvePoint>::deserialize(deserializer)?;
-    // No mapping has more replicas. Larger numbers would overflow between two points.
-    let largest = points.iter().flat_map(|point| [point.moves, point.misplaced, point.price]).max();
+    // No mapping has more replicas. Larger numbers would overflow in the table.
+    let largest = points.iter().flat_map(|point| [point.moves, point.misplaced]).max();
     let most = PREFIXES * Limit::Replicas.max();
     if let Some(number) = largest.filter(|number| *number > most) {
         return Err(D::Error::custom(format!("expected at most {most}, not {number}")));
     }
 
     let starts_at_zero = points.first().is_some_and(|first| first.moves == 0);
-    // Only the last point can have the price 0, since no improvement follows it.
-    let ascends = points.is_sorted_by(|point, next| point.moves < next.moves && point.price > 0);
-    if starts_at_zero && ascends {
+    if starts_at_zero && points.is_sorted_by(|point, next| point.moves < next.moves) {
         return Ok(points);
     }
-    Err(D::Error::custom("expected ascending points from 0 moves on, each with a price above 0"))
+    Err(D::Error::custom("expected ascending points from 0 moves on"))
 }
 
-/// The problems that are left after a number of moves.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// The problems that a limited plan leaves.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CurvePoint {
-    /// The number of moves.
+    /// The number of moves of the plan.
     pub moves: usize,
-    /// The number of invalid bases that moves can still make valid.
-    pub to_mend: usize,
-    /// The number of misplaced replicas: see [`Curve`].
+    /// The number of invalid bases.
+    pub invalid: usize,
+    /// The number of replicas that have to move until every load is in its band, if each could go to any
+    /// service.
     pub misplaced: usize,
-    /// The number of moves of the next improvement: one more valid base or, if all are valid, one
-    /// less misplaced replica. 0 if nothing is left.
-    pub price: usize,
-    /// The proof of the curve from this point to the next. Present if all bases are valid and
-    /// nothing is held.
-    ///
-    /// For every plan that makes all bases valid, the [bound](Certificate::lower_bound) of this
-    /// certificate is at most `moves + price * misplaced`. Here, `price` is the largest difference
-    /// between the numbers of two services.
-    pub certificate: Option<Certificate>,
 }
 
 impl PrefixMapping {
-    /// Computes the best result of a [rebalance](PrefixMapping::rebalance) for each number of
-    /// moves. Limits on moves in the options are ignored.
-    ///
-    /// The last point is the complete plan. A plan with [`RebalanceOptions::max_moves`] usually
-    /// reaches the curve, but this is not guaranteed: for example, the best moves may take a load
-    /// further from its band until later moves correct it.
+    /// Computes the result of a [rebalance](PrefixMapping::rebalance) for each
+    /// [maximum number of moves](RebalanceOptions::max_moves). Limits on moves in the options are ignored.
     ///
     /// # Errors
     ///
@@ -106,7 +72,7 @@ impl PrefixMapping {
     ///
     /// # Examples
     ///
-    /// Two new hosts need 16 replicas. After the best 10 moves, 6 are still misplaced:
+    /// Two new hosts need 16 replicas. After 10 moves, 6 are still misplaced:
     ///
     /// ```
     #[doc = crate::util::example!(mapping)]
@@ -123,12 +89,22 @@ impl PrefixMapping {
         options: &RebalanceOptions,
     ) -> Result<Curve, RebalanceError> {
         let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
-        let (to_revive, moves_to_revive) = task.to_revive();
-        let mut points = Vec::new();
-        for (Milestone { moves, short, misplaced, price }, certificate) in task.milestones() {
-            points.push(CurvePoint { moves, to_mend: short, misplaced, price, certificate });
-        }
-        Ok(Curve { to_revive, moves_to_revive, points })
+        let changes = task.solve(task.survey()).changes;
+        let mut tally = Tally::new(&task);
+        let mut points = vec![CurvePoint::of(&tally)];
+        order(&task.cluster(), &changes).for_each_portion(|portion| {
+            portion.for_each(|index| tally.add(changes[index]));
+            // A removal is no move, so each limit allows it.
+            points.pop_if(|last| last.moves == tally.moves);
+            points.push(CurvePoint::of(&tally));
+        });
+        Ok(Curve { points })
+    }
+}
+
+impl CurvePoint {
+    fn of(tally: &Tally<'_>) -> Self {
+        Self { moves: tally.moves, invalid: tally.invalid, misplaced: tally.misplaced() }
     }
 }
 
@@ -139,63 +115,33 @@ impl Curve {
         self.points.last().map_or(0, |point| point.moves)
     }
 
-    /// The best result with at most this many moves. No plan with as many moves is better.
-    ///
-    /// [`CurvePoint::moves`] of the result is the number of moves that have an effect. The result
-    /// is exact at every point of the curve, and whenever all bases are valid. Otherwise, there may
-    /// be more misplaced replicas.
+    /// The result of the plan with this maximum number of moves.
     #[must_use]
     pub fn after(&self, moves: usize) -> CurvePoint {
-        // The first point has 0 moves, so `next` is at least 1.
-        let next = self.points.partition_point(|point| point.moves <= moves);
-        let from = &self.points[next - 1];
-        let Some(to) = self.points.get(next) else { return from.clone() };
-        let further_moves = moves - from.moves;
-        let improvements = further_moves / from.price;
-
-        // If all bases are valid, moves that are too few for one more improvement have no effect.
-        if from.to_mend == 0 {
-            let moves = from.moves + improvements * from.price;
-            let misplaced = from.misplaced.saturating_sub(improvements);
-            return CurvePoint { moves, misplaced, ..from.clone() };
-        }
-
-        let to_mend = from.to_mend.saturating_sub(improvements).max(to.to_mend);
-        // If the remaining moves are too few for one more base, they may repair an expensive base
-        // in place of cheaper ones.
-        let remaining_moves = further_moves % from.price;
-        let margin = 2 * (from.price - 1) * remaining_moves;
-        // A move corrects at most one misplaced replica. This gives two lower bounds.
-        let since_point = (from.misplaced + from.moves).saturating_sub(moves + margin);
-        let since_start = self.points[0].misplaced.saturating_sub(moves);
-        CurvePoint { moves, to_mend, misplaced: since_point.max(since_start), ..from.clone() }
+        let allowed = self.points.partition_point(|point| point.moves <= moves);
+        self.points[..allowed].last().copied().unwrap_or_default()
     }
 
-    /// The results that are printed, ascending by moves.
-    fn rows(&self) -> Vec<CurvePoint> {
-        let all_moves = self.moves();
-        let at_points = self.points.iter().map(|point| point.moves);
-        let at_steps = (0..=STEPS).map(|step| all_moves * step / STEPS);
-        let budgets = distinct_sorted(at_points.chain(at_steps));
-        budgets.into_iter().map(|moves| self.after(moves)).collect()
+    /// A few points, ascending: one for each tenth of the moves, and the first one after which no further
+    /// base becomes valid.
+    #[must_use]
+    pub fn summary(&self) -> Vec<CurvePoint> {
+        let at_steps = (0..=STEPS).map(|step| self.after(self.moves() * step / STEPS));
+        let repaired = self.points.iter().min_by_key(|point| point.invalid).copied();
+        let limits = distinct_sorted(at_steps.chain(repaired).map(|point| point.moves));
+        limits.into_iter().map(|moves| self.after(moves)).collect()
     }
 }
 
 impl fmt::Display for Curve {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.to_revive > 0 {
-            let bases = plural(self.to_revive, "base");
-            let moves = plural(self.moves_to_revive, "move");
-            writeln!(f, "the quorum of {bases} is restored first, with {moves}")?;
-        }
-
-        let rows = self.rows();
+        let rows = self.summary();
         let max_misplaced = rows.iter().map(|point| point.misplaced).max().unwrap_or_default();
         writeln!(f, "{:>9}  {:>13}  {:>9}", "moves", "invalid bases", "misplaced")?;
-        for CurvePoint { moves, to_mend, misplaced, .. } in rows {
+        for CurvePoint { moves, invalid, misplaced } in rows {
             let bar_length = (misplaced * LONGEST_BAR).div_ceil(max_misplaced.max(1));
             let bar = "█".repeat(bar_length);
-            let line = format!("{moves:>9}  {to_mend:>13}  {misplaced:>9}  {bar}");
+            let line = format!("{moves:>9}  {invalid:>13}  {misplaced:>9}  {bar}");
             writeln!(f, "{}", line.trim_end())?;
         }
         Ok(())

@@ -142,9 +142,10 @@ pub enum Concern {
     ///
     /// Never stops a step.
     Gone,
-    /// A service exceeds its maximum load while the plan runs.
+    /// A service is too full on the way. This is a warning if it exceeds its maximum load while the plan
+    /// runs. It is a note if a limited plan leaves it above its band, to help bases in danger.
     ///
-    /// **Stops a step.**
+    /// **Stops a step if it is a warning.**
     Peak,
     /// Put locks keep services above the bands that they would have without the locks. This is a
     /// warning only for a check, and for a rebalance that changes nothing.

@@ -3,13 +3,14 @@
 //! A further replica is never less safe than a missing one. So no objection to a rebalance delays this
 //! plan, and few warnings of its own do.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::case::Case;
 use super::{Concern, Review, Wish};
 use crate::check::ServiceLoad;
-use crate::cluster::{Base, Domain, Level};
+use crate::cluster::{Domain, Level};
 use crate::plan::Plan;
+use crate::plan::order::MoveLimits;
 
 /// What a controller does while a rebalance is blocked and replicas are down.
 #[derive(Debug, Clone)]
@@ -18,7 +19,7 @@ pub struct Repair {
     /// The services that are down or missing from the list, and aren't held. Whole hosts have their own
     /// names. Empty if all are held.
     pub services: Vec<String>,
-    /// Their decommission, within the limits on moves.
+    /// Their decommission, or its first part within the limits on moves. A part has no [goal](Plan::goal).
     pub plan: Plan,
     /// Whether the rebalance leaves more replicas down. Its caps hold for all bases together, so put locks
     /// can leave one base without room.
@@ -109,36 +110,8 @@ impl Case<'_> {
             return None;
         }
 
-        let mut plan = review.plan;
-        if let Some(bases) = self.affordable_bases(&plan) {
-            case.wish = case.wish.bases(bases);
-            plan = case.settle().ok().filter(Review::is_repair)?.plan;
-        }
+        let plan = review.plan.cut(MoveLimits::of(&self.options), self.mapping, &self.topology);
         let replaces_more = self.count_replaced(&plan) > self.count_replaced(&blocked.plan);
         Some(Repair { services: self.whole_domains(&lost), plan, replaces_more })
-    }
-
-    /// The bases of a repair that the limits on moves allow, those with the fewest replicas up first. `None`
-    /// if they allow all.
-    fn affordable_bases(&self, repair: &Plan) -> Option<Vec<Base>> {
-        let mut moves = BTreeMap::<Base, usize>::new();
-        for change in repair.changes() {
-            *moves.entry(change.base).or_default() += usize::from(change.to.is_some());
-        }
-        let mut bases: Vec<_> = moves.keys().copied().collect();
-        bases.sort_by_cached_key(|&base| {
-            self.mapping.services_of(base).filter(|name| !self.is_down(name)).count()
-        });
-
-        let per_base = self.options.max_moves_per_base.unwrap_or(usize::MAX);
-        let mut left = self.options.max_moves.unwrap_or(usize::MAX);
-        bases.retain(|base| {
-            let fits = moves[base] <= left.min(per_base);
-            if fits {
-                left -= moves[base];
-            }
-            fits
-        });
-        (bases.len() < moves.len()).then_some(bases)
     }
 }

@@ -96,6 +96,9 @@ indices! {
     /// The index of a service in a planning task. A known service has the number of its [`Place`].
     /// Unknown services follow: they have no place, but a plan has to remove their replicas.
     TaskIndex(u16);
+    /// A service in the order of a plan. As for a [`TaskIndex`], unknown names follow the places. A plan
+    /// and a mapping can have more of them than 16 bits count.
+    Holder(u32);
     /// The position of a service when the topology is sorted by location. In this order, each
     /// domain is an interval of places.
     Place(u16);
@@ -126,6 +129,14 @@ impl From<Place> for TaskIndex {
     #[inline]
     fn from(place: Place) -> Self {
         Self(place.0)
+    }
+}
+
+impl From<TaskIndex> for Holder {
+    /// `NONE` stays `NONE`.
+    #[inline]
+    fn from(id: TaskIndex) -> Self {
+        if id.is_none() { Self::NONE } else { Self(id.0.into()) }
     }
 }
 

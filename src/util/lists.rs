@@ -36,11 +36,6 @@ impl<T> Lists<T> {
         (self.items, ends)
     }
 
-    /// All items, one list after another.
-    pub(crate) fn into_items(self) -> Vec<T> {
-        self.items
-    }
-
     pub(crate) const fn len(&self) -> usize {
         self.starts.len() - 1
     }

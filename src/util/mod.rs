@@ -22,7 +22,9 @@ pub use text::WordError;
 pub(crate) use counts::{grouped, plural};
 pub(crate) use debug::{Brief, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;
-pub(crate) use index::{LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, renumbered};
+pub(crate) use index::{
+    Holder, LIMIT, MappingIndex, Node, Place, PlanIndex, TaskIndex, renumbered,
+};
 pub(crate) use json::{byte_offset, distinct, serialize_object};
 pub(crate) use lists::{Lists, distinct_sorted};
 pub(crate) use lookup::Lookup;

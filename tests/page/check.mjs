@@ -87,7 +87,9 @@ function compareStates(rows, report) {
 function compare(rows, report) {
   if (report.points) {
     const said = rows.map((row) => [row.moves, row['invalid bases'], row.misplaced].map(Number));
-    assert.deepEqual(said, report.points.map((it) => [it.moves, it.to_mend, it.misplaced]));
+    const points = new Map(report.points.map((it) => [it.moves, [it.moves, it.invalid, it.misplaced]]));
+    assert.deepEqual(said, said.map(([moves]) => points.get(moves)));
+    assert.equal(said.at(-1)[0], report.moves);
   } else if (report.rounds) {
     const said = rows.filter((row) => row.round).map((row) => [row.round, Number(row.moves)]);
     assert.deepEqual(said, report.rounds.map((it) => [it.name, it.moves]));

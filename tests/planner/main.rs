@@ -35,4 +35,4 @@ mod notation;
 #[expect(dead_code, reason = "other test programs use the rest")]
 mod program;
 
-use self::judges::{bands, default_caps, domains, exhaustive, judge, oracle};
+use self::judges::{bands, default_caps, domains, judge, oracle};

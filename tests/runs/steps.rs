@@ -242,5 +242,5 @@ fn reasons_are_written_as_json() {
     let options = RebalanceOptions::new(Rules::new(3).unwrap()).max_moves(2);
     let plan = filled(1, &["a", "b", "c"], "").rebalance(&cluster, &options).unwrap();
     let left = json!(plan.shortfall().unwrap());
-    assert_eq!((&left["moves"], &left["budget"]["moves"]), (&json!(10), &json!(2)));
+    assert_eq!(left["moves"], 10);
 }

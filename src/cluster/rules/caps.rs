@@ -41,9 +41,6 @@ impl RuleSet {
         all
     };
 
-    /// The set of all rules.
-    pub(crate) const EVERY: Self = Self::ALL[Self::COUNT - 1];
-
     const fn bit(rule: CapRule) -> u8 {
         1 << rule as u8
     }

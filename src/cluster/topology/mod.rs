@@ -13,7 +13,6 @@ mod stored;
 #[cfg(feature = "review")]
 mod weigh;
 
-use itertools::Itertools;
 use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::ops::Range;
@@ -312,16 +311,6 @@ impl Topology {
             domains.into_iter().fold(0, |packed, domain| packed << u16::BITS | domain)
         };
         self.by_location().iter().map(pack).collect()
-    }
-
-    /// The finest level at which one domain has all these places. `None` if one has no service.
-    pub(crate) fn common_level(&self, places: impl Iterator<Item = Place>) -> Option<Level> {
-        // The places of a domain are adjacent.
-        let (first, last) = places.minmax().into_option()?;
-        let (first, last) = (self.index_at(first)?, self.index_at(last)?);
-        let is_common =
-            |&level: &Level| self.domain_at(level, first) == self.domain_at(level, last);
-        Level::ALL.into_iter().take_while(is_common).last()
     }
 
     /// The parts of a domain, which are its domains of the next finer level, as a range of

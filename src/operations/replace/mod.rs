@@ -33,7 +33,7 @@ use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
 use crate::options::{DeadBases, DecommissionOptions, RebalanceOptions};
-use crate::plan::{Origin, Plan};
+use crate::plan::Plan;
 use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
 use crate::proof::Goal;
 use crate::util::plural;
@@ -201,7 +201,7 @@ impl ReplacePlanner<'_> {
 
         // The proof of the rebalance holds only for a plan that has no more moves.
         if count_moves(&changes) > count_moves(&rebalance_alone.changes) {
-            return Ok(task.plan_from(Origin::Diff, changes, None));
+            return Ok(task.plan_without_goal(changes));
         }
         let proof = Some(task.prove(&rebalance_alone));
         if rest.share_kind() == task.shares.kind() {
@@ -210,7 +210,7 @@ impl ReplacePlanner<'_> {
         // The rest has aimed at other shares, so its loads may miss the bands of the proof.
         let plan = task.plan(changes.clone(), proof);
         let is_proven = plan.verify(mapping, self.topology).is_ok();
-        Ok(if is_proven { plan } else { task.plan_from(Origin::Diff, changes, None) })
+        Ok(if is_proven { plan } else { task.plan_without_goal(changes) })
     }
 
     /// Plans the exchange, and a decommission of the replicas that it leaves on the old services.

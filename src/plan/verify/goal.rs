@@ -7,10 +7,9 @@ use super::{Verified, VerifyError};
 use crate::check::BreachKind;
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange, distinct};
-use crate::options::RebalanceOptions;
 use crate::placement::{RulesInForce, Shares};
 use crate::plan::{Plan, Proof};
-use crate::proof::{Budget, CertificateError, DOMAIN_WEIGHT, Goal, Terms};
+use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, Terms};
 use crate::util::{Lists, MappingIndex, Place, PlanIndex};
 
 /// A plan with a goal, and the mappings before and after it.
@@ -24,8 +23,7 @@ pub(super) struct GoalCheck<'a> {
 }
 
 impl GoalCheck<'_> {
-    /// Verifies all claims of the goal, and sets the report, the bound and the budget in
-    /// `verified`.
+    /// Verifies all claims of the goal, and sets the report and the bound in `verified`.
     pub(super) fn verify(
         &self,
         topology: &Topology,
@@ -60,8 +58,7 @@ impl GoalCheck<'_> {
                 return Err(VerifyError::NotReached { report: Box::new(report) });
             }
             let terms = terms.counting(proof.bands);
-            let bound = self.check_proof(proof, &terms, &topology)?;
-            verified.budget = self.budget(proof, bound, &terms, &topology)?;
+            self.check_proof(proof, &terms, &topology)?;
             verified.lower_bound = Some(proof.lower_bound);
         } else {
             // Only the check of the result matters here, not the penalty.
@@ -73,14 +70,13 @@ impl GoalCheck<'_> {
         Ok(())
     }
 
-    /// Verifies the claimed lower bound, and that a complete plan reaches it. Returns the bound
-    /// that the certificate proves.
+    /// Verifies the claimed lower bound, and that a complete plan reaches it.
     fn check_proof(
         &self,
         proof: &Proof,
         terms: &Terms<'_>,
         topology: &Topology,
-    ) -> Result<usize, VerifyError> {
+    ) -> Result<(), VerifyError> {
         let found = self.bound(proof, terms, topology)?;
         if !self.is_valid_claim(found, proof.lower_bound) {
             return Err(VerifyError::LowerBound { claimed: proof.lower_bound, found });
@@ -88,25 +84,7 @@ impl GoalCheck<'_> {
         if !self.goal.limits_moves() && found != self.moves {
             return Err(VerifyError::NotMinimal { moves: self.moves, lower_bound: found });
         }
-        Ok(found)
-    }
-
-    /// Compares a plan that has a maximum number of moves with all other such plans. `bound` is the
-    /// proven lower bound for the complete plan.
-    fn budget(
-        &self,
-        proof: &Proof,
-        bound: usize,
-        terms: &Terms<'_>,
-        topology: &Topology,
-    ) -> Result<Option<Budget>, VerifyError> {
-        let Goal::Rebalance(RebalanceOptions { max_moves: Some(max_moves), .. }) = *self.goal
-        else {
-            return Ok(None);
-        };
-        let potentials = proof.certificate.potentials(topology)?;
-        let is_changed = self.plan.changed_flags();
-        Ok(terms.budget((self.after, &is_changed), (&potentials, bound), max_moves))
+        Ok(())
     }
 
     /// Whether the claimed bound agrees with the recomputed one. The rest of a limited plan may

@@ -19,13 +19,13 @@ use super::{ApplyError, Plan};
 use crate::check::CheckReport;
 use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
-use crate::proof::{Budget, CertificateError, WrongResult};
+use crate::proof::{CertificateError, WrongResult};
 use crate::util::Shown;
 
 /// The verified facts about a plan. [`Plan::verify`] returns them.
 ///
 /// Prints as three lines: the plan, its result, and what is proven. Serializes as an object with
-/// the keys `moves`, `lower_bound`, `report` and `budget`. The line about the plan is left out.
+/// the keys `moves`, `lower_bound` and `report`. The line about the plan is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verified {
     #[serde(skip)]
@@ -33,7 +33,6 @@ pub struct Verified {
     moves: usize,
     lower_bound: Option<usize>,
     report: Option<CheckReport>,
-    budget: Option<Budget>,
 }
 
 impl Verified {
@@ -65,15 +64,6 @@ impl Verified {
     pub const fn report(&self) -> Option<&CheckReport> {
         self.report.as_ref()
     }
-
-    /// A comparison with all other plans that have as many moves; recomputed.
-    ///
-    /// `None` without a maximum number of moves for the whole plan. Also `None` if services or
-    /// bases are held and the maximum allows the complete plan.
-    #[must_use]
-    pub const fn budget(&self) -> Option<&Budget> {
-        self.budget.as_ref()
-    }
 }
 
 impl fmt::Display for Verified {
@@ -88,13 +78,10 @@ impl fmt::Display for Verified {
             }
             None => writeln!(f, "result: as claimed; the plan has no rules")?,
         }
-        match (self.lower_bound, &self.budget) {
-            (Some(_), _) if self.is_minimal() => write!(f, "proven: no plan has fewer moves"),
-            (Some(bound), Some(budget)) => {
-                write!(f, "proven: {budget}; a complete plan has at least {bound} moves")
-            }
-            (Some(bound), None) => write!(f, "proven: a complete plan has at least {bound} moves"),
-            (None, _) => f.write_str("proven: nothing, since the plan has no certificate"),
+        match self.lower_bound {
+            Some(_) if self.is_minimal() => write!(f, "proven: no plan has fewer moves"),
+            Some(bound) => write!(f, "proven: a complete plan has at least {bound} moves"),
+            None => f.write_str("proven: nothing, since the plan has no certificate"),
         }
     }
 }
@@ -115,8 +102,7 @@ impl Plan {
     ///   cost, which counts replicas outside their bands first, then moves. Decommissions with a
     ///   strategy other than the optimal one don't claim the lowest cost.
     /// - **Rebalance with limits on moves:** the limits are kept, and no base is worse off. The
-    ///   complete plan has at least as many moves as the lower bound. [`Verified::budget`] has the
-    ///   result of a limit on all moves.
+    ///   complete plan has at least as many moves as the lower bound.
     ///
     /// Drained and leaving services that neither the mapping nor the topology has count as empty.
     /// So the rest of a plan can still be verified after they left the cluster.
@@ -157,7 +143,7 @@ impl Plan {
 
         let plan = self.to_string();
         let moves = self.moves();
-        let mut verified = Verified { plan, moves, lower_bound: None, report: None, budget: None };
+        let mut verified = Verified { plan, moves, lower_bound: None, report: None };
         if let Some(goal) = self.goal() {
             self.check_weights(topology)?;
             let check = GoalCheck { plan: self, moves, before: &before, after: &after, goal };

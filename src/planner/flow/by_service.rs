@@ -2,8 +2,6 @@
 
 use std::cell::OnceCell;
 
-use itertools::Itertools;
-
 use super::bases::Bases;
 use super::random::Random;
 use crate::util::{Lists, Place};
@@ -22,42 +20,12 @@ pub(super) struct BasesByService {
     random: Random,
     /// The changed bases of each service. Some may have left it since.
     changed: Vec<Vec<u32>>,
-    /// By base: whether a path has changed it since the last update, even if this is undone.
-    is_touched: Vec<bool>,
-    /// By base, for those that no path has touched. Empty until a search is long.
-    single_changes: Vec<Option<SingleChange>>,
-}
-
-/// The change of a base that has gained at most one service, and lost at most one own service.
-///
-/// A long search asks this of each changed base in each round, and finding it in the rows takes most of
-/// the time.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct SingleChange {
-    pub(super) gained: Place,
-    pub(super) lost: Place,
-}
-
-impl SingleChange {
-    fn of(bases: &Bases<'_>, base: usize) -> Option<Self> {
-        let cells = bases.row(base).iter().enumerate();
-        let new = cells.filter(|&(cell, &place)| bases.before.is_new(base, cell, place));
-        let gained = new.at_most_one().ok()?.map_or(Place::NONE, |(_, &place)| place);
-        let lost = bases.lost(base).at_most_one().ok()?.unwrap_or(Place::NONE);
-        Some(Self { gained, lost })
-    }
 }
 
 impl BasesByService {
     /// Creates the index. `services` is the number of services.
     pub(super) fn new(bases: &Bases<'_>, services: usize, random: Random) -> Self {
-        let empty = Self {
-            all: OnceCell::new(),
-            random,
-            changed: vec![Vec::new(); services],
-            is_touched: vec![false; bases.changed.len()],
-            single_changes: Vec::new(),
-        };
+        let empty = Self { all: OnceCell::new(), random, changed: vec![Vec::new(); services] };
         empty.updated(bases)
     }
 
@@ -66,42 +34,12 @@ impl BasesByService {
         for list in &mut self.changed {
             list.clear();
         }
-        self.single_changes.clear();
-        self.is_touched.fill(false);
         for (base, _) in bases.all_changed() {
             for place in bases.movable(base) {
                 self.add(place, u32::try_from(base).expect("at most 65,536 bases"));
             }
         }
         self
-    }
-
-    /// Finds the single changes, unless they are known. This takes a pass over the changed bases.
-    pub(super) fn find_single_changes(&mut self, bases: &Bases<'_>) {
-        if !self.single_changes.is_empty() {
-            return;
-        }
-        self.single_changes.resize(bases.changed.len(), None);
-        // The lists can have a touched base under a service that it has left.
-        for (base, _) in bases.all_changed().filter(|&(base, _)| !self.is_touched[base]) {
-            self.single_changes[base] = SingleChange::of(bases, base);
-        }
-    }
-
-    /// The change of a base, if it is known to be a single one.
-    #[inline]
-    pub(super) fn single_change(&self, base: usize, bases: &Bases<'_>) -> Option<SingleChange> {
-        let change = (*self.single_changes.get(base)?)?;
-        debug_assert_eq!(Some(change), SingleChange::of(bases, base), "the index is outdated");
-        Some(change)
-    }
-
-    /// Call this before a path changes a base.
-    pub(super) fn forget_change(&mut self, base: usize) {
-        self.is_touched[base] = true;
-        if let Some(change) = self.single_changes.get_mut(base) {
-            *change = None;
-        }
     }
 
     /// Adds a changed base to the bases of a service.

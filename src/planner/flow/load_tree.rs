@@ -181,11 +181,6 @@ impl LoadTree {
         }
     }
 
-    /// The sum of the positive excesses.
-    pub(crate) fn total_excess(&self) -> usize {
-        absolute_sum(self.excess.iter().filter(|&&excess| excess > 0))
-    }
-
     /// The sum of the deficits, as a positive number.
     pub(crate) fn total_deficit(&self) -> usize {
         absolute_sum(self.excess.iter().filter(|&&excess| excess < 0))

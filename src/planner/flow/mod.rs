@@ -165,7 +165,5 @@ mod waiting;
 
 pub(crate) use bases::{Bases, Before, Changed, Short};
 pub(crate) use load_tree::{LoadTree, NodeSpec};
-pub(crate) use path::Swap;
 pub(crate) use random::Random;
-pub(crate) use solver::{CapKind, FairLoad, Mixing, Solver, TieBreakers};
-pub(crate) use sorted_services::{Key, Layer, SortedServices};
+pub(crate) use solver::{FairLoad, Mixing, Solver, TieBreakers};

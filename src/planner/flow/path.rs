@@ -12,9 +12,8 @@ impl Path {
     /// The changes of bases on the path.
     pub(crate) fn swaps(&self) -> impl Iterator<Item = Swap> {
         self.waypoints.iter().filter_map(|waypoint| match waypoint.arrival {
-            Arrival::Swap { base, from } => {
-                let to = Place::new(waypoint.node.index());
-                Some(Swap { base: base as usize, from, to })
+            Arrival::Swap { from, .. } => {
+                Some(Swap { from, to: Place::new(waypoint.node.index()) })
             }
             Arrival::Source | Arrival::Up { .. } | Arrival::Down => None,
         })
@@ -45,7 +44,6 @@ pub(super) enum Arrival {
 /// A change of a base from one service to another.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Swap {
-    pub(crate) base: usize,
     pub(crate) from: Place,
     pub(crate) to: Place,
 }

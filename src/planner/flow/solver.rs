@@ -228,7 +228,7 @@ impl<'a> Solver<'a> {
     fn take_rounds(&mut self, cap_kind: CapKind) {
         self.cap_kind = cap_kind;
         while self.has_source() && self.find_layers() {
-            let paths = self.take_paths(usize::MAX, |_| true);
+            let paths = self.take_paths();
             // A base that already exceeds these caps can block every path of the layers. The next
             // search would find the same layers, and the loop would never end.
             if paths == 0 {

@@ -45,9 +45,6 @@ impl Layer {
 /// The sort key of services: the layer in which they have to be found, and their potential.
 pub(crate) type Key = (Layer, i64);
 
-/// The number of positions at which [`SortedServices::pick_evenly`] starts.
-const TRIES: usize = 8;
-
 /// The number of seeds from which the solver draws one for [`SortedServices::pick`].
 pub(super) const SEEDS: usize = 1 << 16;
 
@@ -233,31 +230,6 @@ impl SortedServices {
         let tail = Span { start: first_try, end: span.end };
         let head = Span { start: span.start, end: first_try };
         self.pick_within(tail, full_domains).or_else(|| self.pick_within(head, full_domains))
-    }
-
-    /// Like [`SortedServices::pick`], but gives all services about equally many bases. `pick`
-    /// favours the first service after a full domain, so this method first tries other positions.
-    /// Each try increments `seed`.
-    pub(crate) fn pick_evenly(
-        &mut self,
-        key: Key,
-        full_domains: &FullDomains,
-        seed: &mut usize,
-    ) -> Option<Place> {
-        let span = self.span_of(key);
-        if !self.has_remaining(span) {
-            // All tries would fail, so the seed advances as if they had.
-            *seed += TRIES;
-            return None;
-        }
-        for _ in 0..TRIES {
-            *seed += 1;
-            let position = self.first_remaining(span.scatter(*seed));
-            if position < span.end && full_domains.allows(self.order[position as usize]) {
-                return Some(self.order[position as usize]);
-            }
-        }
-        self.pick(key, full_domains, *seed)
     }
 
     /// The first remaining service of a span that is in no full domain. The span has to be within

@@ -40,18 +40,7 @@ use super::sorted_services::{Layer, SEEDS};
 use crate::planner::caps::{Caps, Floors};
 use crate::util::Place;
 
-impl Bases<'_> {
-    /// For each base, whether it gets a new replica in a domain where it is then crowded.
-    pub(crate) fn crowding(&self, even: &Caps) -> Vec<bool> {
-        let mut marks = marks::crowded(self, even);
-        for (base, mark) in marks.iter_mut().enumerate().filter(|(_, mark)| **mark) {
-            let crowds =
-                |place| self.cost(base, place) == 1 && even.is_crowded(self.row(base), place);
-            *mark = self.movable(base).any(crowds);
-        }
-        marks
-    }
-}
+impl Bases<'_> {}
 
 impl<'a> Solver<'a> {
     /// The even caps, which may be those of the rules.
@@ -64,7 +53,7 @@ impl<'a> Solver<'a> {
     #[inline]
     pub(crate) fn find_full_domains(&mut self, base: usize, leaving: Place, cap_kind: CapKind) {
         let Self { bases, full_domains, copies, caps, .. } = self;
-        let held = || bases.without(base, leaving).chain(bases.stays(base).iter().copied());
+        let held = || bases.without(base, leaving);
 
         // The even caps are at least as strict as all rules, so they replace the rules and waivers.
         match (self.even, cap_kind) {
@@ -112,13 +101,7 @@ impl<'a> Solver<'a> {
     #[inline]
     pub(crate) fn keeps_even_caps(&self, base: usize, from: Place, to: Place) -> bool {
         let Some(even) = self.even else { return self.bases.allows(base, from, to, self.caps) };
-        let stays = self.bases.stays(base);
-        if stays.is_empty() {
-            return even.allows_replacing(self.bases.row(base), from, to);
-        }
-        // These replicas take room, but the row lacks them.
-        let others = self.bases.without(base, from).chain(stays.iter().copied());
-        even.allows(&others, to)
+        even.allows_replacing(self.bases.row(base), from, to)
     }
 
     /// The crowded bases, in a random order.

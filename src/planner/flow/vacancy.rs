@@ -7,7 +7,6 @@
 //! one potential, the *price*, or an own service whose potential is lower by 1. No domain around
 //! the offer may be full after the old service has left.
 
-use super::by_service::SingleChange;
 use super::solver::{Cursor, Solver, Stage};
 use super::sorted_services::Layer;
 use crate::util::Place;
@@ -41,7 +40,6 @@ impl Solver<'_> {
     /// [`Solver::prepare_offers`] decides whether one can. The cursor stays at the returned base.
     ///
     /// Unchanged bases come before changed ones, so that few bases move twice.
-    #[inline]
     pub(super) fn next_vacancy(
         &mut self,
         place: Place,
@@ -73,13 +71,7 @@ impl Solver<'_> {
         let changed = by_service.changed(place);
         while let Some(&base) = changed.get(cursor.index as usize) {
             let base = base as usize;
-            if let Some(change) = by_service.single_change(base, &self.bases) {
-                let price = price - i64::from(change.gained == place);
-                let vacancy = Vacancy { base, leaving: place, price };
-                if self.may_have_offer(vacancy, change, layer) {
-                    return Some(vacancy);
-                }
-            } else if self.bases.holds(base, place) {
+            if self.bases.holds(base, place) {
                 return Some(self.vacancy(base, place));
             }
             cursor.index += 1;
@@ -96,11 +88,9 @@ impl Solver<'_> {
 
     /// Prepares [`Solver::next_offer`]: finds the full domains of a base. Returns false without
     /// doing so if the layer has no service for this base.
-    #[inline]
     pub(super) fn prepare_offers(&mut self, vacancy: Vacancy, layer: Layer) -> bool {
         let Vacancy { base, leaving, price } = vacancy;
-        let has_new_service =
-            self.may_get_new_service(vacancy) && self.candidates.has((layer, price));
+        let has_new_service = self.candidates.has((layer, price)) && self.may_move(base, leaving);
         let is_tight = |service| self.has_key(service, layer, vacancy.return_price());
         if !has_new_service && self.find_lost(base, is_tight).is_none() {
             return false;
@@ -121,44 +111,10 @@ impl Solver<'_> {
         if let Some(service) = self.find_returnable(vacancy.base, is_tight) {
             return Some(service);
         }
-        if !self.may_get_new_service(vacancy) {
+        if !self.may_move(vacancy.base, vacancy.leaving) {
             return None;
         }
         self.candidates.pick((layer, vacancy.price), &self.full_domains, seed)
-    }
-
-    #[inline]
-    fn single_change(&self, base: usize) -> Option<SingleChange> {
-        self.by_service.as_ref()?.single_change(base, &self.bases)
-    }
-
-    /// [`Solver::may_move`] for a vacancy. A single change answers this without a look at the rows.
-    #[inline]
-    fn may_get_new_service(&self, Vacancy { base, leaving, .. }: Vacancy) -> bool {
-        match self.single_change(base) {
-            Some(change) if change.gained.is_some() && change.gained == leaving => true,
-            Some(change) if self.has_no_move_left(change, leaving) => false,
-            _ => self.may_move(base, leaving),
-        }
-    }
-
-    /// False if the base can only return to the service that it has lost, and the layer lacks this service.
-    /// With one move for each base, this is so for most vacancies.
-    #[inline]
-    fn may_have_offer(&self, vacancy: Vacancy, change: SingleChange, layer: Layer) -> bool {
-        let can_return =
-            change.lost.is_some() && self.has_key(change.lost, layer, vacancy.return_price());
-        can_return || !self.has_no_move_left(change, vacancy.leaving)
-    }
-
-    /// Whether a base has spent its only move on another service than `leaving`.
-    #[inline]
-    fn has_no_move_left(&self, change: SingleChange, leaving: Place) -> bool {
-        self.allows_only_one_move() && change.gained.is_some() && change.gained != leaving
-    }
-
-    const fn allows_only_one_move(&self) -> bool {
-        self.max_moves_per_base == 1 && self.bases.width > 1
     }
 
     /// Whether a service has this layer and this potential.
@@ -167,11 +123,7 @@ impl Solver<'_> {
     }
 
     /// The first own service that the base has lost and that passes a test.
-    #[inline]
     fn find_lost(&self, base: usize, is_wanted: impl Fn(Place) -> bool) -> Option<Place> {
-        if let Some(SingleChange { lost, .. }) = self.single_change(base) {
-            return (lost.is_some() && is_wanted(lost)).then_some(lost);
-        }
         if !self.bases.is_changed(base) {
             return None;
         }

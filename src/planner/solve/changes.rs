@@ -1,5 +1,7 @@
 //! Turns the rows of a solved flow into the ordered changes of each base.
 
+use itertools::Itertools;
+
 use crate::mapping::{PrefixMapping, RawChange};
 use crate::planner::flow::{Bases, Changed};
 use crate::planner::sequence::Sequencer;
@@ -61,6 +63,29 @@ impl Task<'_> {
         changes
     }
 
+    /// The same changes for the preceding bases, if all bases are alike and the result would look like
+    /// a mapping with fewer digits. Other mappings have too little order for this to happen by chance.
+    pub(super) fn with_evident_digits(
+        &self,
+        mut changes: Vec<RawChange<TaskIndex>>,
+    ) -> Vec<RawChange<TaskIndex>> {
+        if changes.is_empty()
+            || !self.mapping.rows().all_equal()
+            || self.roles.frozen().next().is_some()
+        {
+            return changes;
+        }
+        let (names, numbered) = self.number_names(changes.clone());
+        if self.mapping.edit(&names, &numbered).is_some_and(|after| after.seems_coarser()) {
+            let last = u16::try_from(self.mapping.num_bases() - 1).expect("at most 65,536 bases");
+            for change in &mut changes {
+                change.base = change.base.checked_sub(1).unwrap_or(last);
+            }
+            changes.sort_by_key(|change| change.base);
+        }
+        changes
+    }
+
     /// Sets `wants` to the services of a base after the plan, possibly with repeats. `has` lists
     /// its services before the plan.
     #[inline]
@@ -85,7 +110,7 @@ impl Task<'_> {
     }
 
     /// Adds leaving replicas to the wanted services of a base that would otherwise have fewer than
-    /// before. This happens if it has no room for new ones, or if moves are limited.
+    /// before. This happens if it has no room for new ones.
     ///
     /// Any copy is better than none: a service with score 0 still works, and one that is down may
     /// return. The possible sets of services form a matroid, so this greedy choice keeps as many as
@@ -97,17 +122,13 @@ impl Task<'_> {
         wants.sort_unstable();
         wants.dedup();
 
-        let is_chosen = |id: TaskIndex| bases.stays(base).contains(&self.ids.place(id));
         let mut leaving: Vec<_> = self.ids_with(base, Role::Leaving).collect();
-        leaving.sort_by_key(|&id| KeepOrder {
-            is_unchosen: !is_chosen(id),
-            is_down: !self.caps.is_up(id),
-            id,
-        });
+        // Only a replica that is up counts for the quorum. Known services come before unknown names.
+        leaving.sort_by_key(|&id| (!self.caps.is_up(id), id));
         for id in leaving {
             let up = wants.iter().filter(|&&other| self.caps.is_up(other)).count();
             let is_needed_up = up < least_up && self.caps.is_up(id);
-            let is_needed = is_chosen(id) || wants.len() < least || is_needed_up;
+            let is_needed = wants.len() < least || is_needed_up;
             if is_needed && self.fits_beside(bases, base, wants, id) {
                 wants.push(id);
             }
@@ -130,15 +151,4 @@ impl Task<'_> {
         let places = others.iter().map(|&other| self.ids.place(other));
         bases.allows_beside(base, &places.filter(|place| place.is_some()), place, &self.caps)
     }
-}
-
-/// The order in which a base keeps its leaving replicas, the lowest first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct KeepOrder {
-    /// A limited plan has left room for the replicas that it has chosen to keep.
-    is_unchosen: bool,
-    /// Only a replica that is up counts for the quorum.
-    is_down: bool,
-    /// Known services come before unknown names.
-    id: TaskIndex,
 }

@@ -1,4 +1,4 @@
-//! Solves a task that has no limit on moves.
+//! Solves a task completely.
 //!
 //! 1. Each base keeps as many of its services as the rules allow ([`start`]).
 //! 2. A [minimum-cost flow](super::flow) places the other replicas, and takes the loads to their
@@ -12,8 +12,7 @@ mod changes;
 mod decommission;
 mod start;
 
-pub(super) use start::InitialFlow;
-
+use self::start::InitialFlow;
 use super::flow::{Bases, Mixing};
 use super::load_nodes::LoadNodes;
 use super::survey::Survey;
@@ -30,19 +29,31 @@ impl Task<'_> {
         self.solve_from(start, &load_nodes)
     }
 
+    /// Like [`Task::solve`]. If that gives a base more than `max_moves`, all bases get as few as possible.
+    pub(crate) fn solve_per_base(&self, survey: Survey<'_>, max_moves: usize) -> Solution {
+        if max_moves >= survey.bases.width {
+            return self.solve(survey);
+        }
+        let (start, load_nodes) = self.start(survey);
+        if start.may_keep_limit(max_moves, &load_nodes.nodes) {
+            let (bases, potentials) = start.clone().solver(&load_nodes.nodes).run(Mixing::Free);
+            if bases.max_moves() <= max_moves {
+                return self.solution(&bases, &potentials, &load_nodes);
+            }
+        }
+        let (bases, potentials) = start.solver(&load_nodes.nodes).run(Mixing::FewMovesPerBase);
+        self.solution(&bases, &potentials, &load_nodes)
+    }
+
     fn solve_from(&self, start: InitialFlow<'_>, load_nodes: &LoadNodes) -> Solution {
         let (bases, potentials) = start.solver(&load_nodes.nodes).run(Mixing::Free);
         self.solution(&bases, &potentials, load_nodes)
     }
 
     /// The changes and the proof of a complete flow.
-    pub(super) fn solution(
-        &self,
-        bases: &Bases<'_>,
-        potentials: &[i64],
-        load_nodes: &LoadNodes,
-    ) -> Solution {
+    fn solution(&self, bases: &Bases<'_>, potentials: &[i64], load_nodes: &LoadNodes) -> Solution {
         let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
+        let changes = self.with_evident_digits(changes);
         let moves = count_moves(&changes);
         // Zero moves need no proof, unless it has to show that no plan has better loads.
         if !self.may_miss_bands && moves == 0 {
@@ -56,7 +67,7 @@ impl Task<'_> {
 
     /// The number of movable replicas of each service, by place. Empty if all loads have to be in
     /// their bands.
-    pub(super) fn final_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
+    fn final_loads(&self, bases: &Bases<'_>) -> Vec<i64> {
         if self.may_miss_bands { bases.movable_loads(self.caps.places()) } else { Vec::new() }
     }
 
@@ -96,8 +107,7 @@ pub(crate) struct Solution {
     pub(crate) complete: Option<CompletePlan>,
 }
 
-/// The facts about the complete plan that a proof needs. A limited plan has them too, so that it
-/// can report how many moves are left.
+/// The facts about a complete plan that its proof needs.
 #[derive(Debug)]
 pub(crate) struct CompletePlan {
     pub(crate) moves: usize,

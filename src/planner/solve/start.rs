@@ -14,10 +14,7 @@ const SAMPLE: usize = 256;
 impl Task<'_> {
     /// The start of a flow, in which each base keeps as many own services as the rules allow, and
     /// the nodes that carry its loads.
-    pub(in crate::planner) fn start<'s>(
-        &'s self,
-        mut survey: Survey<'s>,
-    ) -> (InitialFlow<'s>, LoadNodes) {
+    pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
         let fixed_loads = std::mem::take(&mut survey.fixed_loads);
         let has_urgent_copies = self.has_urgent_copies();
         let has_free_loads =
@@ -77,33 +74,25 @@ impl Task<'_> {
 
 /// The bases at the start of a flow.
 #[derive(Debug, Clone)]
-pub(in crate::planner) struct InitialFlow<'a> {
+pub(super) struct InitialFlow<'a> {
     caps: &'a Caps,
     ties: TieBreakers<'a>,
     bases: Bases<'a>,
     kept: Kept,
     /// The number of replicas to place: those that stay, and those that bases lack.
-    pub(in crate::planner) total: i64,
+    total: i64,
 }
 
 impl<'a> InitialFlow<'a> {
-    /// The number of replicas that each base lacks, if it lacks any.
-    pub(in crate::planner) fn lacking(&self) -> impl Iterator<Item = usize> {
-        self.kept.short.iter().map(|short| short.lacking.into())
-    }
-
-    /// Whether a base has to drop a replica that is allowed to stay on its service.
-    pub(in crate::planner) const fn has_broken_bases(&self) -> bool {
-        self.bases.is_any_changed
-    }
-
-    /// Whether held services leave a base no room within the rules.
-    pub(in crate::planner) fn has_waivers(&self) -> bool {
-        !self.bases.waivers.is_empty()
+    /// False if each flow to these bands gives a base more than `max_moves`.
+    pub(super) fn may_keep_limit(&self, max_moves: usize, bands: &[NodeSpec]) -> bool {
+        let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);
+        tree.total_deficit() <= max_moves * self.bases.changed.len()
+            && self.kept.short.iter().all(|short| usize::from(short.lacking) <= max_moves)
     }
 
     /// A solver that takes the loads to these bands.
-    pub(in crate::planner) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
+    pub(super) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
         let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);
         Solver::new(self.caps, self.ties, self.bases, tree, self.kept.short)
     }

@@ -233,7 +233,7 @@ impl<'a> BrokenBases<'a> {
         };
         if !choice.rules.is_empty() {
             let had = self.places_of(row, |_| true);
-            let waiver = Waiver { rules: choice.rules, had, stays: Vec::new() };
+            let waiver = Waiver { rules: choice.rules, had };
             survey.bases.waivers.insert(base, waiver.into());
         }
         choice.placed
@@ -298,7 +298,7 @@ impl<'a> WaiverChoice<'a> {
     /// that are up.
     fn try_waiving(&self, rules: RuleSet) -> Option<Waived> {
         let Self { counts, replicas, .. } = *self;
-        let waiver = Waiver { rules, had: self.had.clone(), stays: Vec::new() };
+        let waiver = Waiver { rules, had: self.had.clone() };
         let mut held = self.fixed.clone();
         let placed = self.capacity.fill(&mut held, self.wanted, Some(&waiver));
 

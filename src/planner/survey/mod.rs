@@ -137,17 +137,6 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// The number of replicas of each service that may move or leave, by place.
-    pub(crate) fn movable_loads(&self) -> Vec<i64> {
-        let mut loads = self.loads.clone();
-        for broken in &self.broken {
-            for place in self.bases.distinct_own(broken.base as usize) {
-                loads[place.index()] += 1;
-            }
-        }
-        loads
-    }
-
     /// The number of movable replicas after the complete plan. Call this before [`Survey::keep`].
     pub(crate) fn replicas_to_place(&self) -> i64 {
         let intact: i64 = self.loads.iter().sum();

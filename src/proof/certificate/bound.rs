@@ -69,20 +69,6 @@ impl Terms<'_> {
         bases.cost + node_terms + root_term
     }
 
-    /// The lower bound on moves for loads in their bands, even if they may have to be outside. It
-    /// applies if every base can become valid.
-    pub(super) fn bound_in_bands(&self, potentials: &Potentials) -> i128 {
-        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &potentials.services);
-        let bases = self.base_totals(&mut greedy, &potentials.services);
-        // Bands are for whole loads. So the terms of the bases have to include the fixed replicas,
-        // which cost `-p(s)` like any replica that stays.
-        let mut base_terms = bases.cost;
-        for (&load, &number) in bases.fixed_loads.iter().zip(&potentials.services) {
-            base_terms -= i128::from(load) * i128::from(number);
-        }
-        base_terms + self.node_terms_in_bands(potentials)
-    }
-
     /// The number of replicas that a decommission has to place. Each of them is a move.
     pub(crate) fn freed(&self) -> usize {
         let prices = vec![0; self.roles.open.len()];

@@ -247,7 +247,7 @@ impl Caps {
 
     /// The number of exclusive domains.
     pub(super) fn exclusive_domains(&self) -> usize {
-        count_domains(&self.tiers[0])
+        self.tiers[0].last().map_or(0, |last| usize::from(last.domain) + 1)
     }
 
     /// Whether any cap binds beside those of exclusive domains.
@@ -284,54 +284,4 @@ impl Caps {
 #[inline]
 fn count_in_domain(tier: &[DomainCap], domain: u16, places: &[Place]) -> usize {
     places.iter().filter(|place| tier[place.index()].domain == domain).count()
-}
-
-/// The number of domains of a tier. They are numbered in the order of their places.
-fn count_domains(tier: &[DomainCap]) -> usize {
-    tier.last().map_or(0, |last| usize::from(last.domain) + 1)
-}
-
-/// Counts the replicas of one base after another in each domain. Unlike [`Caps::allows`], its time
-/// doesn't depend on the number of replicas.
-#[derive(Debug)]
-pub(super) struct DomainCounts<'a> {
-    caps: &'a Caps,
-    /// By tier and domain.
-    counts: Vec<Vec<DomainCount>>,
-}
-
-/// The number of replicas in a domain, for the last base that has tried this domain. So the counts
-/// need not be cleared between two bases.
-#[derive(Debug, Clone, Copy, Default)]
-struct DomainCount {
-    base: usize,
-    replicas: usize,
-}
-
-impl<'a> DomainCounts<'a> {
-    pub(super) fn new(caps: &'a Caps) -> Self {
-        let zeros = |tier: &Vec<DomainCap>| vec![DomainCount::default(); count_domains(tier)];
-        Self { caps, counts: caps.tiers.iter().map(zeros).collect() }
-    }
-
-    /// Counts a replica if the caps allow it. Returns whether they do.
-    ///
-    /// This runs for each replica, so it multiplies and adds booleans instead of branching on them.
-    #[inline]
-    pub(super) fn take(&mut self, base: usize, place: Place) -> bool {
-        let mut fits = true;
-        for (tier, counts) in self.caps.tiers.iter().zip(&mut self.counts) {
-            let DomainCap { domain, cap } = tier[place.index()];
-            let count = &mut counts[usize::from(domain)];
-            // The count of another base becomes 0.
-            count.replicas *= usize::from(count.base == base);
-            count.base = base;
-            fits &= count.replicas < cap.into();
-        }
-        for (tier, counts) in self.caps.tiers.iter().zip(&mut self.counts) {
-            let domain = tier[place.index()].domain;
-            counts[usize::from(domain)].replicas += usize::from(fits);
-        }
-        fits
-    }
 }

@@ -39,11 +39,7 @@
 //!   most as many as it then lacks.
 
 mod bound;
-mod budget;
-mod census;
 mod greedy;
-
-mod repairs;
 mod result;
 mod savings;
 mod terms;
@@ -51,8 +47,6 @@ mod waiver;
 
 #[cfg(test)]
 mod tests;
-
-pub use budget::Budget;
 
 pub(crate) use result::WrongResult;
 pub(crate) use terms::{CountedBands, Counts, Role, Terms};

@@ -179,11 +179,7 @@ pub(super) struct Node {
     pub(super) weight: i64,
 }
 
-impl Node {
-    pub(super) const fn is_service(&self) -> bool {
-        self.weight == SERVICE_WEIGHT
-    }
-}
+impl Node {}
 
 /// The role of a replica in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Findings about the replicas that a plan gives to single services.
 
+use super::losses::replicas_down;
 use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::service_label;
+use crate::cluster::{Level, service_label};
 use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Review};
@@ -15,7 +16,7 @@ pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback>
     }
     let max_load =
         |name| topology.find(name).map_or(u64::MAX, |at| topology.at(at).limit(u64::MAX));
-    let mut peaks = plan.peak_loads(mapping, topology);
+    let mut peaks = plan.peak_loads(mapping);
     peaks.retain(|&(name, peak)| peak as u64 > max_load(name));
     let &(name, peak) =
         peaks.iter().rev().max_by_key(|(name, peak)| *peak as u64 - max_load(name))?;
@@ -35,6 +36,43 @@ pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback>
     };
     let warning = Drawback::warning(Concern::Peak, fact).because(reason);
     Some(warning.with_bases(peak as u64).with_names(peaks.iter().map(|&(name, _)| name)))
+}
+
+/// Notes the services that a limited plan leaves above their bands and their old loads. Only a move for a
+/// base in danger does this by more than one replica.
+pub(super) fn urgent_rise(review: &Review) -> Option<Drawback> {
+    let Review { plan, safety, .. } = review;
+    let frees_bases =
+        |level| safety.spread_after.confined(level) < safety.spread_before.confined(level);
+    let lessens_danger = replicas_down(&safety.check_after) < replicas_down(&safety.check_before)
+        || Level::ALL.into_iter().any(frees_bases);
+    if plan.shortfall()?.moves == 0 || !lessens_danger {
+        return None;
+    }
+    let before =
+        |load: &ServiceLoad| safety.check_before.load_of(load.name()).map_or(0, |load| load.load);
+    let mut risen = Vec::new();
+    for load in safety.check_after.loads() {
+        let usual = load.band?.ceil.max(before(load));
+        if load.load > usual + 1 {
+            risen.push((load, load.load - usual));
+        }
+    }
+    // `max_by_key` takes the last of equals.
+    let &(highest, _) = risen.iter().rev().max_by_key(|(_, excess)| excess)?;
+    let others = match risen.len() - 1 {
+        0 => String::new(),
+        others => format!(" (and {} too)", plural(others, "other")),
+    };
+    let fact = format!(
+        "{} grows from {} to {}, above its band{others}",
+        Shown(service_label(highest.name())),
+        grouped(before(highest)),
+        plural(highest.load, "base")
+    );
+    let note = Drawback::note(Concern::Peak, fact)
+        .because("bases in danger don't wait for room, and later plans lower this load");
+    Some(note.with_bases(highest.load).with_names(risen.iter().map(|(load, _)| load.name())))
 }
 
 impl Case<'_> {

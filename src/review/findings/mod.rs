@@ -68,6 +68,7 @@ impl Case<'_> {
             notes.push(note);
         }
         notes.extend(self.high_load(&review));
+        notes.extend(loads::urgent_rise(&review));
         notes.extend(self.plan_notes(&review));
         notes.extend(self.new_domains(&review));
         notes.extend(self.gone());

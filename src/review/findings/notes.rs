@@ -82,8 +82,8 @@ impl Case<'_> {
         }
     }
 
-    /// Limits above 0 that allow no move. Some moves are only possible together: otherwise a load
-    /// gets worse, or a dead base gets only some of its services.
+    /// Limits above 0 that allow no move. Some moves are only made together: otherwise a service
+    /// exceeds its maximum load, or a base stays less safe than before and after the complete plan.
     fn limit(&self, plan: &Plan) -> Option<Drawback> {
         let moves_left = plan.shortfall()?.moves;
         let max_moves = self.options.max_moves;
@@ -95,11 +95,7 @@ impl Case<'_> {
 
         // A limit that allows the complete plan is not too low.
         let low_max_moves = max_moves.filter(|&limit| limit < moves_left);
-        let text = if low_max_moves.is_none() && max_per_base.is_none() {
-            "only a plan without a limit gets further, since a limited plan makes no load worse"
-        } else {
-            "the remaining moves have to be made together"
-        };
+        let text = "the next moves have to be made together";
         let mut proposals = higher_limits(low_max_moves, max_per_base);
         proposals.push(Proposal::new([Setting::NoLimit], "allows the remaining moves"));
         Some(Drawback::note(Concern::Limit, text).with_proposals(proposals))

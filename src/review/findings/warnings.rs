@@ -11,7 +11,7 @@ use crate::review::guards::Exposure;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::{Shown, first_few, grouped, plural};
 
-/// The maximum number of waves after which the tolerated losses are checked.
+/// The maximum number of changes of a base after which the tolerated losses are checked.
 const WAVES: usize = 8;
 
 impl Case<'_> {
@@ -201,6 +201,8 @@ impl Case<'_> {
             return None;
         }
 
+        // The weakest base decides, whichever wave leaves it in this state.
+        let plan = &plan.in_layers();
         let level = (1..plan.waves().len().min(WAVES)).find_map(|waves| {
             let between = self.mapping.apply_waves(plan, waves).ok()?;
             Exposure::new(&between, &self.topology)

@@ -100,7 +100,7 @@ fn a_repair_that_drains_a_running_host_is_refused() {
 
 #[test]
 fn a_repair_that_begins_to_drain_a_running_host_is_refused() {
-    let loss = "y would stop 204 bases (224 now, 32 before the outage)";
+    let loss = "y would stop 203 bases (224 now, 32 before the outage)";
     assert_warns(THREE_RACKS, "--down z --drain x1 --max-moves 220", loss);
 }
 

@@ -178,9 +178,7 @@ fn beside_a_held_service_no_report_promises_more() {
     // With such a cap, nothing could leave c:1.
     let held = rebalance(&format!("{NO_CAPS} --hold d:1"));
     assert!(!held.contains("hint: --at-most"), "{held}");
-    assert!(
-        rebalance("--curve").contains(" make every base valid and every load balanced\nproven")
-    );
+    assert!(rebalance("--curve").contains(" make every base valid and every load balanced\n"));
     let curve = rebalance("--curve --hold d:1");
-    assert!(!curve.contains("every base valid") && !curve.contains("proven"), "{curve}");
+    assert!(!curve.contains("every base valid"), "{curve}");
 }

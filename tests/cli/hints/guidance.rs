@@ -112,13 +112,13 @@ fn a_plan_shows_what_services_give_and_get_and_each_change_on_request() {
     let text = |more: &str| run(&folder, &format!("plan show p.json {more}"));
     let words = |more| text(more).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(words("").ends_with("service gives gets a 2 0 b 0 1 c 0 1"), "{}", text(""));
-    assert!(words("--all").ends_with("1 0000 a b 1 2000 - c 2 1000 a -"), "{}", text("--all"));
+    assert!(words("--all").ends_with("1 1000 a - 1 2000 - c 2 0000 a b"), "{}", text("--all"));
 
     let [short, all] = ["--format json", "--format json --all"]
         .map(|more| serde_json::from_str::<Value>(&text(more)).unwrap());
     assert_eq!(short["services"][0], json!({"addr": "a", "gives": 2, "gets": 0}));
     assert_eq!(short.get("changes"), None);
-    assert_eq!(all["changes"][2], json!({"wave": 2, "base": "1000", "from": "a", "to": null}));
+    assert_eq!(all["changes"][0], json!({"wave": 1, "base": "1000", "from": "a", "to": null}));
 }
 
 #[test]

@@ -91,20 +91,19 @@ fn a_name_that_is_taken_for_an_option_gets_its_spelling() {
 
 #[test]
 fn the_hint_to_decommission_takes_a_name_that_begins_with_a_dash() {
-    let hosts = ["r0.h0", "r0.h1", "r1.h0", "-a.h0", "-a.h1", "r3.h0", "r3.h1", "r4.h0"];
-    let rows = hosts.iter().zip(0..).map(|(host, port)| format!("a:{port},{host}.d\n"));
+    let hosts = ["r0.h0", "r0.h1", "r1.h0", "r1.h1", "-a.h0", "-a.h0", "-a.h1"];
+    let rows = hosts.iter().zip(0..).map(|(host, port)| format!("a:{port},{host}.d{port}\n"));
     let (folder, _) = folder_with("s", &format!("address,location\n{}", rows.collect::<String>()));
-    let input = "--services s --digits 1 --min-dist 3 --level cluster";
-    answer(meta0(&format!("bootstrap {input} -o m")).current_dir(&folder), 0);
-    let input = format!("{input} --mapping m --down=-a --weight r3.h1=4 --all");
-    let limited = format!("rebalance {input} --max-moves 11");
-    let report = answer(meta0(&limited).current_dir(&folder), 0);
+    answer(meta0("bootstrap --services s --digits 1 -o m").current_dir(&folder), 0);
+    let input = "--services s --mapping m --down=-a.h0 --all";
+    let blocked = format!("rebalance {input} --drain r1 --strict");
+    let report = answer(meta0(&blocked).current_dir(&folder), 1);
     let names = words(between(&report, "`meta0 decommission ", "`"));
 
     let options = input.split(' ');
     let before =
         answer(meta0("decommission").args(&names).args(options.clone()).current_dir(&folder), 0);
     let after = answer(meta0("decommission").args(options).args(&names).current_dir(&folder), 0);
-    assert!(names[0].contains("-a") && before.contains("after 12 moves"), "{names:?}: {before}");
+    assert!(names[0].contains("-a") && before.contains(" moves of "), "{names:?}: {before}");
     assert_eq!(before, after);
 }

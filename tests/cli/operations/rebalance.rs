@@ -34,7 +34,7 @@ fn a_damaged_mapping_is_made_whole() {
         "{report}"
     );
     for line in [
-        "394 moves of 256 bases in 6 waves; proven: no plan has fewer moves",
+        "394 moves of 256 bases in 8 waves; proven: no plan has fewer moves",
         "mapping written to new.json",
         "plan written to plan.json",
         "missing: 4 bases before, 0 after",

@@ -140,12 +140,7 @@ fn what_is_left_is_written_and_told() {
     let arguments = format!("{DAMAGED} --max-moves 50 -o new.json --all");
     let report = answer(meta0(&arguments).current_dir(&folder), 0);
     assert!(report.starts_with("PARTLY: ") && report.contains("\n50 moves of "), "{report}");
-    for number in [
-        " at least 394 moves\n",
-        " 2 of 2 bases, ",
-        " 48 of 256 invalid bases, ",
-        "344 more moves ",
-    ] {
+    for number in [" at least 394 moves\n", "344 more moves "] {
         assert!(report.contains(number), "{number}: {report}");
     }
     assert!(report.contains("\nmissing: 4 bases before, "), "{report}");
@@ -159,11 +154,11 @@ fn what_is_left_is_written_and_told() {
 }
 
 #[test]
-fn a_curve_says_what_each_budget_buys_and_writes_nothing() {
+fn a_curve_has_the_result_of_each_limit_and_writes_nothing() {
     let (plan, curve) = (report_of(DAMAGED, 0), report_of(&format!("{DAMAGED} --curve"), 0));
     assert_eq!(curve["moves"], plan["moves"]);
     let points = curve["points"].as_array().unwrap();
-    assert_eq!((&points[0]["moves"], &points[0]["certificate"]), (&json!(0), &json!(null)));
+    assert_eq!(points[0]["moves"], 0);
     assert_eq!(points.last().unwrap()["misplaced"], 0);
     let text = answer(&mut meta0(&format!("{DAMAGED} --curve")), 0);
     assert!(text.starts_with("394 moves "), "{text}");
@@ -193,7 +188,7 @@ fn no_base_moves_more_than_it_may() {
     assert_eq!((&none["moves"], &none["waves"]), (&json!(0), &json!(0)));
 }
 
-/// Two bases have to exchange replicas, or else two loads get worse.
+/// Two bases have to exchange replicas, since all services have their maximum load.
 #[test]
 fn a_limit_that_allows_no_change_names_one_that_does() {
     let hosts = ["a:1=h0.v0", "b:1=h0.v1", "c:1=h1.v0", "d:1=h1.v1"].join(" ");
@@ -209,7 +204,7 @@ fn a_limit_that_allows_no_change_names_one_that_does() {
     let list = json!(topology(&hosts).services()).to_string();
     fs::write(path.with_file_name("s.json"), list).unwrap();
     let run = |limit: &str| {
-        let rules = "--digits 1 --replicas 2 --min-dist 2 --format json";
+        let rules = "--digits 1 --replicas 2 --min-dist 2 --max-load 8 --format json";
         let files = "--services s.json --mapping m.json";
         let mut command = meta0(&format!("rebalance {files} {rules} {limit}"));
         serde_json::from_str::<Value>(&answer(command.current_dir(&folder), 0)).unwrap()

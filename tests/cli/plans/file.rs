@@ -40,10 +40,7 @@ fn a_plan_with_an_edited_change_is_not_applied() {
 #[test]
 fn a_plan_on_standard_output_key_by_key() {
     let (plan, report) = rebalance("--plan -");
-    assert!(
-        report.starts_with("PARTLY: ") && report.contains("\n1 move of 1 base in 1 wave; "),
-        "{report}"
-    );
+    assert!(report.starts_with("PARTLY: after 1 move of 1 base in 1 wave, "), "{report}");
     assert!(report.contains("\nplan written to standard output\n"), "{report}");
     let lines: Vec<_> = plan.lines().collect();
     let [head, "[", change, "]", "]}"] = lines[..] else { panic!("{plan}") };

@@ -165,7 +165,7 @@ fn a_picture_has_plain_colours_and_the_bands_of_the_plan() {
 }
 
 #[test]
-fn a_limit_that_delays_a_lost_replica_offers_a_decommission() {
+fn a_limit_delays_no_lost_replica_for_the_loads() {
     let hosts = ["r0.h00", "r0.h01", "r1.h10", "r2.h20", "r2.h21", "r3.h30", "r3.h31"];
     let rows: Vec<_> =
         (0..).zip(hosts).map(|(number, host)| format!("a{number}:1,{host}.d\n")).collect();
@@ -174,10 +174,6 @@ fn a_limit_that_delays_a_lost_replica_offers_a_decommission() {
         "--min-dist 3 --level cluster",
     );
     let change = "--down h20 --weight h31=4";
-    cluster.assert_says(
-        &format!("rebalance --max-moves 8 {change}"),
-        0,
-        "`meta0 decommission a3:1`",
-    );
-    cluster.assert_says(&format!("decommission a3:1 {change}"), 0, "survives  loss of any 1 rack");
+    let night = format!("rebalance --max-moves 8 {change}");
+    cluster.assert_says(&night, 0, "survives  loss of any 1 rack");
 }

@@ -162,12 +162,6 @@ impl Instance {
         bands::has_room(&self.topology, self.rules, self.mapping.num_bases())
     }
 
-    /// Whether it has the rule `spread`, caps of named domains or maximum loads.
-    pub(crate) fn has_further_rules(&self) -> bool {
-        let has_named_caps = self.topology.at_most().next().is_some();
-        self.rules.is_spread() || has_named_caps || judge::has_max_loads(&self.topology)
-    }
-
     pub(crate) fn caps(&self) -> Caps<'_> {
         Caps::new(&self.topology, self.mapping.digits(), self.rules)
     }

@@ -13,6 +13,7 @@
 //! | [`sites`] | How few copies between sites are enough? It solves a [`flow`] too. |
 //! | [`fullest`] | How low can the highest load be? It solves a [`flow`] too. |
 //! | [`excess`] | How few replicas have to exceed the bare caps? It solves a [`flow`] too. |
+//! | [`order`] | Does the worst danger end first, and do loads keep their limits on the way? |
 //! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 
 pub(crate) mod bands;
@@ -24,4 +25,5 @@ pub(crate) mod flow;
 pub(crate) mod fullest;
 pub(crate) mod judge;
 pub(crate) mod oracle;
+pub(crate) mod order;
 pub(crate) mod sites;

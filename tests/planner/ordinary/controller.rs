@@ -330,8 +330,6 @@ impl Life {
 struct Tally {
     repairs: u32,
     refused_growths: u32,
-    /// The lives that ended early, since a plan had left a mapping that looks like fewer digits.
-    suspected: u32,
 }
 
 /// Takes a controller through 12 random events. No replica is down after any of its steps.
@@ -340,10 +338,8 @@ fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
     let mut life = Life::draw(rng);
     let mut was_blocked = false;
     for night in 0..12 {
-        if life.mapping.coarser_digits().is_some_and(|fits| fits.get() > 0) {
-            tally.suspected += 1;
-            return;
-        }
+        let fits = life.mapping.coarser_digits();
+        assert!(fits.is_none_or(|fits| fits.get() == 0), "seed {seed}, night {night}");
         let can_close = life.open_hosts().len() > 3;
         let all = [Growth, Growth, PutLock, Drain, Death, Death, Reboot];
         let event = *if can_close { &all[..] } else { &[Growth] }.choose(rng).unwrap();
@@ -385,7 +381,6 @@ fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
     }
     figures::coverage("repairs beside an objection", tally.repairs);
     figures::quality("growths refused for the room", tally.refused_growths);
-    figures::quality("mappings that look like fewer digits", tally.suspected);
 }
 
 /// Under the caps in force, a base whose other replicas fill the only open rack has no room.
@@ -394,11 +389,9 @@ fn a_repair_replaces_what_a_rebalance_beside_put_locks_leaves_down() {
     live(420, &mut StdRng::seed_from_u64(420), &mut Tally::default());
 }
 
-/// A counterexample: no guard should suspect the result of a plan. This cluster shrinks to three services, so
-/// all bases are alike. The order of the next growth then happens to change whole groups of 16.
+/// This cluster shrinks to three services, so all bases are alike. The flow of the next growth then
+/// happens to change whole groups of 16.
 #[test]
-fn a_growth_of_three_services_can_look_like_fewer_digits() {
-    let mut tally = Tally::default();
-    live(121, &mut StdRng::seed_from_u64(121), &mut tally);
-    assert_eq!(tally.suspected, 1);
+fn a_growth_of_three_services_does_not_look_like_fewer_digits() {
+    live(121, &mut StdRng::seed_from_u64(121), &mut Tally::default());
 }

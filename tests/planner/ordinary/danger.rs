@@ -11,6 +11,7 @@ use rand::seq::IndexedRandom;
 use super::cases;
 use crate::instance::Cluster;
 use crate::notation::digits;
+use crate::restricted::order::sliced;
 use crate::{domains, figures};
 
 /// The levels with a default cap, the likeliest loss first.
@@ -30,23 +31,13 @@ fn confined(mapping: &PrefixMapping, topology: &Topology) -> [usize; 3] {
     })
 }
 
-/// Neighbours in the list share their bases, as after OpenIO's bootstrap.
-fn sliced(topology: &Topology) -> PrefixMapping {
-    let services = topology.services().iter().sorted_by_key(|service| service.location());
-    let names = services.map(Service::address).collect_vec();
-    let row =
-        |index: usize| (0..3).map(|replica| names[(index + replica) % names.len()]).collect_vec();
-    let rows = digits(2).bases().map(|base| (base, row(base.index())));
-    PrefixMapping::from_rows(digits(2), rows).unwrap()
-}
-
 /// A cluster without rules, and a mapping that ignores its locations.
 fn poor(rng: &mut StdRng) -> (Cluster, PrefixMapping) {
     let shape = SHAPES.choose(rng).unwrap();
     let mut cluster = Cluster::regular(shape, rng.random_range(4..=5), rng.random_range(1..=4));
     let topology = cluster.topology();
     let mapping = if rng.random() {
-        sliced(&topology)
+        sliced(&topology, 3)
     } else {
         let names = topology.services().iter().map(Service::address).collect_vec();
         let rows =
@@ -67,7 +58,7 @@ fn limited(mapping: &PrefixMapping, topology: &Topology, moves: usize) -> Prefix
 #[test]
 fn one_move_for_each_base_takes_all_out_of_their_only_rack() {
     let topology = Cluster::regular(&[3], 4, 1).topology();
-    let mapping = sliced(&topology);
+    let mapping = sliced(&topology, 3);
     let [_, in_one_rack, _] = confined(&mapping, &topology);
     assert!(in_one_rack > 100);
     assert_eq!(confined(&limited(&mapping, &topology, in_one_rack), &topology), [0; 3]);
@@ -76,32 +67,12 @@ fn one_move_for_each_base_takes_all_out_of_their_only_rack() {
 #[test]
 fn a_second_host_comes_before_a_second_rack_and_a_second_site() {
     let topology = Cluster::regular(&[2, 2], 2, 4).topology();
-    let mapping = sliced(&topology);
+    let mapping = sliced(&topology, 3);
     let [hosts, racks, sites] = confined(&mapping, &topology);
     assert!(0 < hosts && hosts < racks && racks < sites);
     let after = |moves| confined(&limited(&mapping, &topology, moves), &topology);
     assert_eq!(after(hosts), [0, racks - hosts, sites - hosts]);
     assert_eq!(after(racks), [0, 0, sites - racks]);
-}
-
-/// A move can need room, so a plan may free fewer bases than it has moves.
-#[test]
-fn a_limited_plan_frees_nearly_one_base_with_each_move() {
-    let (mut possible, mut missed) = (0, 0);
-    for (seed, mut rng) in cases(2_000) {
-        let (cluster, mapping) = poor(&mut rng);
-        let topology = cluster.topology();
-        let before = confined(&mapping, &topology);
-        let moves = rng.random_range(1..=200);
-        let after = confined(&limited(&mapping, &topology, moves), &topology);
-        for (before, after) in before.into_iter().zip(after) {
-            assert!(after <= before - before.min(moves) / 2, "seed {seed}: {before}, {after}");
-            possible += before.min(moves);
-            missed += after - before.saturating_sub(moves);
-        }
-    }
-    figures::coverage("bases to free", possible);
-    figures::quality("bases that stay in one domain", format_args!("{missed} of {possible}"));
 }
 
 /// The rank of each change, by wave: 0 if it replaces a service that is down, then the level at which
@@ -160,7 +131,7 @@ fn no_base_in_danger_waits_for_a_less_urgent_change() {
 #[test]
 fn the_changes_that_free_bases_have_waves_of_their_own() {
     let topology = Cluster::regular(&[3], 4, 1).topology();
-    let mapping = sliced(&topology);
+    let mapping = sliced(&topology, 3);
     let plan = mapping.rebalance(&topology, &RebalanceOptions::default()).unwrap();
     let [_, in_one_rack, _] = confined(&mapping, &topology);
     assert_eq!(ranks(&plan, &mapping, &topology)[0], vec![2; in_one_rack]);

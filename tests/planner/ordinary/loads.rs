@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use meta0::files::Setup;
 use meta0::operations::ReplaceOptions;
-use meta0::review::{Concern, Verdict, Wish};
+use meta0::review::{Verdict, Wish};
 use meta0::{
     DecommissionOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Strategy, Topology,
 };
@@ -14,6 +14,7 @@ use super::cases;
 use crate::instance::{Cluster, Policy};
 use crate::judge::{self, Caps};
 use crate::judges::fullest::Freedom;
+use crate::judges::order::peak_overload;
 use crate::notation::{digits, with_services};
 use crate::{domains, figures};
 
@@ -263,7 +264,7 @@ fn the_peak_of_a_repair_is_compared_with_a_decommission_and_a_rebalance() {
 }
 
 #[test]
-fn a_review_warns_of_a_peak_above_the_maximum_load() {
+fn a_repair_waits_for_room_under_a_maximum_load() {
     let departure = Departure::to_another_rack();
     let review = |max_load: u32| {
         let damaged = departure.damaged();
@@ -278,8 +279,8 @@ fn a_review_warns_of_a_peak_above_the_maximum_load() {
     let max_load = u32::try_from(peak).unwrap();
     assert_eq!(review(max_load).verdict, Verdict::Ok);
     let tight = review(max_load - 1);
-    assert_eq!(tight.verdict, Verdict::OkBut);
-    assert_eq!(tight.find(Concern::Peak).unwrap().bases, peak);
+    assert_eq!(tight.verdict, Verdict::Ok);
+    assert_eq!(peak_overload(&departure.mapping, &tight.plan, &tight.topology), 0);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod controller;
 mod danger;
+mod digits;
 mod holds;
 mod loads;
 mod regular;

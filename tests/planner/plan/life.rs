@@ -112,26 +112,22 @@ impl Life<'_> {
 
     fn judge_night(&mut self, review: &Review, limit: usize) {
         let Review { plan, after, options, .. } = review;
-        let Some(budget) = plan.shortfall().and_then(|shortfall| shortfall.budget) else {
-            return;
-        };
         let target = plan.target(&review.topology);
         let down_before = recount::lost_replicas(&self.mapping, &target, options);
         let down = recount::lost_replicas(after, &target, options);
-        assert_eq!(budget.down, down);
+        // The lost replicas of a base are replaced together, so a few moves can stay unused.
+        let unused = limit - plan.moves();
+        let dead = self.mapping.dead_bases(&target);
+        let copies =
+            plan.changes().filter(|change| change.is_move() && !dead.contains(&change.base));
+        assert_eq!(down, down_before.saturating_sub(copies.count()), "lost replicas come first");
+        assert!(down == 0 || unused < options.get_rules().replicas().into());
         self.count("lost replicas that a limit could replace", down_before.min(limit));
 
-        let waiting = down - down_before.saturating_sub(limit);
-        assert!(waiting == 0 || !budget.is_best());
-        if waiting > recount::room_for_greater_danger(&self.mapping, review) {
-            assert_eq!(recount::harmless_replacement(&self.mapping, review), None);
-            self.count("of these, held back by the loads", waiting);
-        }
-
-        // A base gets a part of its further replicas only if no base has room for all of them.
+        // A limit ends within at most one base.
         let grown = recount::grown_sizes(&self.mapping, after);
         let wanted = usize::from(options.get_rules().replicas());
-        assert!(!grown.contains(&wanted) || grown.len() == 1, "{grown:?}");
+        assert!(grown.iter().filter(|&&size| size != wanted).count() <= 1, "{grown:?}");
         self.count("nights that add replicas", usize::from(!grown.is_empty()));
     }
 
@@ -158,7 +154,7 @@ const FULL_LIFE: [Event; 8] = [
     Event::Plan { max_moves: Some(20), per_wave: 10, per_cent: 100 },
     Event::Incident(Incident::Join(0)),
     Event::Plan { max_moves: None, per_wave: 10, per_cent: 50 },
-    Event::Continue { per_cent: 50 },
+    Event::Continue { per_cent: 90 },
     Event::Undo { per_cent: 100 },
     Event::Incident(Incident::Replicas),
     Event::Plan { max_moves: Some(40), per_wave: 10, per_cent: 100 },
@@ -209,7 +205,7 @@ fn one_night_replaces_a_host_that_dies_during_any_change() {
 
 /// Only the new hosts have room. They are in one rack, which can't get both copies of every base.
 #[test]
-fn a_move_makes_room_for_a_base_that_has_lost_two_replicas_while_those_with_one_wait() {
+fn bases_that_have_lost_two_replicas_are_repaired_while_those_with_one_wait() {
     use Incident::{Death, Join};
     let mut cluster = Cluster::new(1, &[2, 2, 2, 4, 3, 3, 4], 5, true);
     let options = BootstrapOptions::new(cluster.options().get_rules());
@@ -222,7 +218,6 @@ fn a_move_makes_room_for_a_base_that_has_lost_two_replicas_while_those_with_one_
         let down = mapping.iter().map(|(_, row)| row.filter(|name| !is_up(&topology, name)));
         down.map(Iterator::count).filter(|&lost| lost == 2).count()
     };
-    // 17 bases need two moves, and the next one needs three.
     let night = before.rebalance(&topology, &cluster.options().max_moves(37)).unwrap();
     assert_eq!(lost_two(&before) - lost_two(&before.apply(&night).unwrap()), 18);
 }

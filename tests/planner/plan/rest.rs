@@ -4,13 +4,13 @@
 use itertools::Itertools;
 use meta0::plans::Omission;
 use meta0::proof::Goal;
-use meta0::{Base, BootstrapOptions, Level, Plan, PrefixMapping, Topology};
+use meta0::{Base, BootstrapOptions, Plan, PrefixMapping, Topology};
 
 use super::half_done::{HalfDone, apply_changes, for_all_half_done};
 use super::plans;
 use crate::figures;
 use crate::instance::{Size, for_all, satisfiable};
-use crate::notation::{self, digits, filled, mapping, rebalancing, rules, topology};
+use crate::notation::{self, digits, filled, rebalancing, rules, topology};
 
 #[test]
 fn the_rest_leads_to_the_end_and_the_undo_to_the_start() {
@@ -110,14 +110,11 @@ fn may_have_passed_a_better_state(plan: &Plan, rest: &Plan, now: &PrefixMapping)
 /// A rest doesn't know that the service had an even higher load before the whole plan.
 #[test]
 fn a_rest_that_refills_an_overloaded_service_has_no_goal() {
-    let cluster = topology("a=s0.r0.h0.v0<5 c=s0.r0.h2.v0 d=r0.h1.v0 e=h0.v0");
-    let rows = "0: d | 1: a | 3: d | 4: a d | 5: c | 7: a | 8: a | 9: a b | A: a c | B: c | C: c | \
-                D: c | F: a c";
-    let before = mapping(1, rows);
-    let rules = notation::rules(2, 1).spread(true).at_most(Level::Host, 1).unwrap();
-    let held = digits(1).bases().filter(|base| [5, 6, 12, 14].contains(&base.index()));
-    let options = rebalancing(rules).hold_bases(held).max_moves_per_base(1);
-    let plan = before.rebalance(&cluster, &options).unwrap();
+    // Only `a` can replace `x`, since `b` is held. It has 13 bases, and should have 4.
+    let cluster = topology("a=h1.v<4 b=h2.v c=h3.v");
+    let before = filled(1, &["a", "b"], "0: c x | 1: b c | 2: b c");
+    let options = rebalancing(notation::rules(2, 2)).hold(["b"]);
+    let plan = before.rebalance(&cluster, &options.max_moves(2)).unwrap();
     plan.verify(&before, &cluster).unwrap();
 
     let is_done = plan.changes().map(|change| change.from == Some("a")).collect_vec();

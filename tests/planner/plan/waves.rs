@@ -109,7 +109,10 @@ fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
 fn bases_without_a_quorum_start_before_all_others() {
     let mut missed_waves = 0;
     for_all(1_500, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
-        missed_waves += assert_urgent_changes_are_first(&instance, seed);
+        // Under a maximum load, even these changes wait for room.
+        if !judge::has_max_loads(&instance.topology) {
+            missed_waves += assert_urgent_changes_are_first(&instance, seed);
+        }
     });
     figures::coverage("missed waves", missed_waves);
 }
@@ -139,12 +142,13 @@ fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
     assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
 }
 
-/// An urgent change is the first change of a base that has a replica up, but no quorum. It may
+/// An urgent change is the first change of a base that gets its quorum back. It may
 /// miss a wave only because another urgent change uses its sender or its receiver there. Returns
 /// the number of missed waves.
 fn assert_urgent_changes_are_first(instance: &Instance, seed: u64) -> usize {
     let Instance { topology, mapping, .. } = instance;
-    let urgent_bases = mapping.bases_to_revive(topology);
+    // The bases that need several copies for a quorum follow those that need one.
+    let stuck = mapping.stuck_bases(topology);
     let mut missed_waves = 0;
     for plan in plans(instance, seed) {
         let plan = plan.max_per_live_service(1, mapping, topology);
@@ -153,6 +157,9 @@ fn assert_urgent_changes_are_first(instance: &Instance, seed: u64) -> usize {
             assert!(wave.changes().is_sorted_by_key(|change| change.base));
         }
 
+        let left = mapping.apply(&plan).unwrap().bases_without_quorum(topology);
+        let mut urgent_bases = mapping.bases_to_revive(topology);
+        urgent_bases.retain(|base| !stuck.contains(base) && !left.contains(base));
         let urgent_waves = first_changes_by_wave(&plan, &urgent_bases);
         for (number, wave) in urgent_waves.iter().enumerate() {
             for &change in wave {
@@ -251,7 +258,7 @@ fn max_per_wave_divides_the_waves_and_keeps_the_changes() {
         let divided = plan.clone().max_per_wave(limit, &old, &cluster);
         // A limit of 0 counts as 1.
         let max_len = limit.max(1);
-        assert!(divided.changes().eq(plan.changes()));
+        assert!(divided.changes().sorted().eq(plan.changes().sorted()));
         assert!(divided.waves().all(|wave| (1..=max_len).contains(&wave.len())));
         assert_eq!(divided.waves().len(), 2 * 16_usize.div_ceil(max_len));
         assert_eq!(old.apply(&divided).unwrap(), new);

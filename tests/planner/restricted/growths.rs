@@ -183,7 +183,8 @@ fn a_limited_repair_replaces_the_dead_replicas_of_a_base_together() {
     for max_moves in depth::pick(vec![3, 61], vec![2, 3, 10, 61, 70, 200]) {
         let options = rebalancing(rules).max_moves(max_moves);
         let plan = mapping.rebalance(&damaged, &options).unwrap();
-        assert_eq!(plan.moves(), max_moves);
+        let is_within_a_base = max_moves < 2 * on_both(&mapping) && max_moves % 2 == 1;
+        assert_eq!(plan.moves(), max_moves - usize::from(is_within_a_base));
         assert_eq!(plan.bases_without_steps(&mapping, &damaged), Ok(vec![]), "{max_moves}");
         let left = on_both(&mapping.apply(&plan).unwrap());
         assert_eq!(left, on_both(&mapping).saturating_sub(max_moves / 2), "{max_moves}");

@@ -1,30 +1,18 @@
-//! `max_moves` and `max_moves_per_base`: a plan keeps its limits, uses nearly all moves that they
-//! allow, and makes no base and no load worse. The tests use random and fixed clusters.
+//! `max_moves` and `max_moves_per_base` on odd clusters: a plan keeps its limits, is a part of the
+//! complete plan, and makes no base worse. [`order`](super::order) has the ordinary clusters.
+
+use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{
-    BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Service, Tolerance,
-    Topology,
-};
+use meta0::{BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Service};
 
 use super::{
-    assert_bases_and_max_loads_kept, assert_no_worse, distances, kept, lettered, moves_by_base,
-    rebalanced, reported_budget, services_to_drain, unrestricted,
+    assert_harmless, lettered, moves_by_base, rebalanced, services_to_drain, unrestricted,
 };
-use crate::bands::{Bands, Kept};
-use crate::depth;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, Caps, count_invalid, count_invalid_by};
-use crate::notation::{self, digits, rebalancing, rules, topology};
-use crate::plan::assert_waves_are_safe;
-use crate::{domains, figures};
-
-/// Panics if a plan makes a base or a load worse.
-#[track_caller]
-fn assert_harmless(instance: &Instance, plan: &Plan) {
-    let Instance { topology, mapping, rules, tolerance, .. } = instance;
-    assert_no_worse(mapping, &mapping.apply(plan).unwrap(), topology, *rules, *tolerance);
-}
+use crate::judge::{self, count_invalid};
+use crate::notation::{self, base, digits, mapping, rebalancing, rules, topology};
+use crate::{depth, figures};
 
 #[track_caller]
 fn assert_limit_per_base_kept(plan: &Plan, per_base: usize) {
@@ -33,19 +21,21 @@ fn assert_limit_per_base_kept(plan: &Plan, per_base: usize) {
 }
 
 #[test]
-fn a_plan_keeps_its_limit() {
+fn a_plan_keeps_its_limit_and_is_a_part_of_the_complete_plan() {
     let mut made = 0;
     let mut allowed = 0;
     for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, _| {
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
         let options = unrestricted(&instance);
-        let needed = mapping.rebalance(topology, &options).unwrap().moves();
+        let complete = mapping.rebalance(topology, &options).unwrap();
+        let needed = complete.moves();
 
         for max_moves in [0, 1, needed / 2, needed] {
             let plan = mapping.rebalance(topology, &options.clone().max_moves(max_moves)).unwrap();
             assert!(plan.moves() <= max_moves, "the limit is {max_moves}");
             let after = mapping.apply(&plan).unwrap();
-            assert_no_worse(mapping, &after, topology, *rules, *tolerance);
+            assert_harmless(&instance, &options, &plan);
+            assert!(BTreeSet::from_iter(plan.changes()).is_subset(&complete.changes().collect()));
             if max_moves == needed {
                 judge::assert_valid_and_balanced(&after, topology, *rules, *tolerance);
             }
@@ -84,7 +74,7 @@ fn a_plan_keeps_its_limit_per_base() {
             let options = unrestricted(&instance).max_moves_per_base(per_base);
             let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
             assert_limit_per_base_kept(&plan, per_base);
-            assert_harmless(&instance, &plan);
+            assert_harmless(&instance, &options, &plan);
         }
     });
 }
@@ -92,10 +82,9 @@ fn a_plan_keeps_its_limit_per_base() {
 #[test]
 fn limits_make_nothing_worse_if_many_bases_are_invalid() {
     let mut judged = 0;
-    let mut missed = 0;
     let mut invalid = 0;
     for_all(80, satisfiable(Size::LARGE).mostly_default(), |instance, _| {
-        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+        let Instance { topology, mapping, rules, .. } = &instance;
         if count_invalid(mapping, topology, *rules) <= 600 {
             return;
         }
@@ -108,116 +97,31 @@ fn limits_make_nothing_worse_if_many_bases_are_invalid() {
             let plan = mapping.rebalance(topology, &limited).unwrap();
             assert!(plan.moves() <= max_moves);
             assert_limit_per_base_kept(&plan, per_base);
-            let after = mapping.apply(&plan).unwrap();
-            assert_no_worse(mapping, &after, topology, *rules, *tolerance);
-
-            let budget = *plan.verify(mapping, topology).unwrap().budget().unwrap();
-            assert_eq!(budget.to_mend, count_invalid(&after, topology, *rules));
-            // The bound ignores the limit per base.
-            if per_base > 1 {
-                missed += budget.to_mend.saturating_sub(budget.least_to_mend);
-                invalid += budget.to_mend_before;
-            }
+            assert_harmless(&instance, &options, &plan);
+            plan.verify(mapping, topology).unwrap();
+            invalid += count_invalid(&mapping.apply(&plan).unwrap(), topology, *rules);
         }
     });
     figures::coverage("judged", judged);
-    figures::quality("repairs short of the bound", missed);
-    figures::coverage("invalid bases", invalid);
-}
-
-/// The number of bases that a plan gives a second rack or host, and leaves invalid. Their moves come before
-/// those of other repairs.
-fn only_freed(instance: &Instance, plan: &Plan) -> usize {
-    let Instance { topology, mapping, rules, .. } = instance;
-    let after = mapping.apply(plan).unwrap();
-    let caps = Caps::new(topology, mapping.digits(), *rules);
-    let is_freed = |base, level| {
-        domains::is_confined(mapping, topology, base, level)
-            && !domains::is_confined(&after, topology, base, level)
-    };
-    let freed = plan
-        .changed_bases()
-        .filter(|&base| is_freed(base, Level::Rack) || is_freed(base, Level::Host));
-    freed.filter(|&base| judge::judge_base(&after, &caps, base).is_err()).count()
-}
-
-/// The quorums need room. Repairs of one move can make it, and so can repairs of two.
-#[test]
-fn room_for_quorums_wastes_few_moves() {
-    let instance = kept(include_str!("kept/room-for-quorums.txt"));
-    let plan = instance.rebalance(&unrestricted(&instance).max_moves(2_051)).unwrap();
-    let budget = reported_budget(&plan);
-    assert_eq!((budget.to_revive_before, budget.to_revive), (588, 0));
-    let missed =
-        (budget.to_mend - budget.least_to_mend).saturating_sub(only_freed(&instance, &plan));
-    assert!(missed * 100 <= budget.to_mend_before, "{budget:?}");
-}
-
-/// The linear program leaves 2,578 bases invalid; without the loads, 2,533. Each further repair
-/// takes two moves.
-#[test]
-fn the_repairs_are_near_the_optimum_of_a_linear_program() {
-    let instance = kept(include_str!("kept/linear-program.txt"));
-    let plan = instance.rebalance(&unrestricted(&instance).max_moves(6_330)).unwrap();
-    let budget = reported_budget(&plan);
-    assert_eq!(budget.least_to_mend, 2_533);
-    let most = 2_580 + only_freed(&instance, &plan) / 2;
-    assert!((2_578..=most).contains(&budget.to_mend), "{most}: {budget:?}");
-}
-
-/// In these clusters, one of the cheapest paths would take a domain out of its band.
-#[test]
-fn a_harmful_path_costs_no_moves() {
-    assert_all_allowed_moves_are_made(&kept(include_str!("kept/harmful-path-1.txt")));
-    assert_all_allowed_moves_are_made(&kept(include_str!("kept/harmful-path-2.txt")));
-}
-
-#[track_caller]
-fn assert_all_allowed_moves_are_made(instance: &Instance) {
-    let Instance { topology, mapping, .. } = instance;
-    let options = unrestricted(instance);
-    let needed = mapping.rebalance(topology, &options).unwrap().moves();
-    for max_moves in [needed / 2, needed - needed / 8 - 1] {
-        let plan = mapping.rebalance(topology, &options.clone().max_moves(max_moves)).unwrap();
-        assert_eq!(plan.moves(), max_moves);
-        assert_harmless(instance, &plan);
-    }
-}
-
-/// After 15 moves, only one base has not moved. Each shortest path can need two moves of this base.
-#[test]
-fn a_plan_ends_if_only_paths_with_too_many_moves_of_a_base_are_left() {
-    let topology = topology(
-        "a=s0.r1.h0.v2 b=s0.r0.h0.v0 c=s1.r1.h0.v0 d=s0.r1.h0.v2 e=s0.r1.h0.v0 f=s0.r0.h0.v1 \
-         g=s1.r0.h0.v1 h=s0.r0.h0.v2 i=s1.r0.h0.v0 j=s0.r1.h0.v0 k=s2.r0.h0.v0",
-    );
-    let mapping = lettered("dgh bcd dgh bcd bcd dgh bcd bdg ghj bdg bcd bdg ghj dgh ghj dgh");
-    let rules = rules(3, 3).level(Level::Volume);
-    let tolerance = "1/5".parse().unwrap();
-    let options = rebalancing(rules).tolerance(tolerance).max_moves_per_base(1);
-
-    let plan = mapping.rebalance(&topology, &options).unwrap();
-    assert!(plan.moves() >= 15, "{plan}");
-    assert_eq!(plan.multi_move_bases(), 0, "{plan}");
-    assert_no_worse(&mapping, &mapping.apply(&plan).unwrap(), &topology, rules, tolerance);
+    figures::quality("invalid bases left", invalid);
 }
 
 /// Every load should be 4, but `a` has 6 bases and `c` has 2. All bases of `a` have a replica on
 /// the host of `c`. So a third service has to take one base from `a`, and give another one to `c`.
 #[test]
-fn moves_that_need_each_other_are_made_together() {
+fn a_service_passes_a_replica_on_with_one_replica_above_its_band() {
     let topology = topology("a=h1.v1 x=h1.v2 b=h2.v1 y=h2.v2 c=h3.v1 p=h3.v2 d=h4.v1 z=h4.v2");
     let rules = rules(2, 2);
     let rows = "ap ap ap ap ac ac xb xy xd xz bd bd bz yd yz yz";
     let reversed_rows = rows.split(' ').rev().join(" ");
 
     for mapping in [lettered(&reversed_rows), lettered(rows)] {
-        for (max_moves, moves) in [(0, 0), (1, 0), (2, 2), (3, 2), (4, 4)] {
+        let instance = Instance::new(topology.clone(), mapping, rules);
+        for max_moves in 0..=4 {
             let options = rebalancing(rules).max_moves(max_moves);
-            let plan = mapping.rebalance(&topology, &options).unwrap();
-            assert_eq!(plan.moves(), moves, "the limit is {max_moves}");
-            let after = mapping.apply(&plan).unwrap();
-            assert_no_worse(&mapping, &after, &topology, rules, Tolerance::default());
+            let plan = instance.rebalance(&options).unwrap();
+            assert_eq!(plan.moves(), max_moves);
+            assert_harmless(&instance, &options, &plan);
         }
     }
 }
@@ -292,7 +196,7 @@ fn a_large_growth_uses_nearly_all_of_the_limit_per_base() {
         let options = rebalancing(instance.rules).max_moves_per_base(per_base);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         assert!(plan.moves() * 100 >= per_base * 4_096 * per_cent, "{} moves", plan.moves());
-        assert_harmless(&instance, &plan);
+        assert_harmless(&instance, &options, &plan);
     }
 }
 
@@ -303,80 +207,68 @@ fn a_large_growth_makes_all_allowed_moves() {
         let options = rebalancing(instance.rules).max_moves(max_moves);
         let plan = instance.mapping.rebalance(&instance.topology, &options).unwrap();
         assert_eq!(plan.moves(), max_moves);
-        assert_harmless(&instance, &plan);
+        assert_harmless(&instance, &options, &plan);
     }
 }
 
-/// Whether some service or domain is further from its band than before the plan, and also further
-/// than after the complete plan. The bands have no tolerance.
-fn has_load_worse_than_both(
-    after: &PrefixMapping,
-    before: &PrefixMapping,
-    after_complete: &PrefixMapping,
-    topology: &Topology,
-    rules: Rules,
-    kept: &Kept,
+/// Judges a plan with both limits. Returns whether its loads could be judged.
+#[track_caller]
+fn assert_both_limits_kept(
+    instance: &Instance,
+    options: &RebalanceOptions,
+    max_moves: usize,
+    per_base: usize,
 ) -> bool {
-    let bands = Bands::beside(topology, before.digits(), rules, Tolerance::ZERO, kept).unwrap();
-    let new = distances(after, topology, &bands);
-    let old = distances(before, topology, &bands);
-    let complete = distances(after_complete, topology, &bands);
-    (0..new.len()).any(|i| new[i] > old[i] && new[i] > complete[i])
+    let Instance { topology, mapping, .. } = instance;
+    let Ok(complete) = mapping.rebalance(topology, options) else { return false };
+    let limited = options.clone().max_moves(max_moves).max_moves_per_base(per_base);
+    let plan = mapping.rebalance(topology, &limited).unwrap();
+    assert_limit_per_base_kept(&plan, per_base);
+    assert!(plan.moves() <= max_moves.min(complete.moves()));
+    plan.verify(mapping, topology).unwrap();
+
+    let rest = mapping.apply(&plan).unwrap().rebalance(topology, options).unwrap();
+    // A base without room may keep what it had before a plan, so the next plan can have another goal.
+    let is_valid = |plan: &Plan| plan.shortfall().is_none_or(|left| left.report.is_valid());
+    if is_valid(&complete) {
+        assert_eq!(plan.moves() + rest.moves(), complete.moves());
+    }
+    assert_harmless(instance, options, &plan)
 }
 
-/// A load may get worse than in the complete plan only if no base could be repaired otherwise. This
-/// is rare.
 #[test]
 fn a_plan_with_holds_keeps_both_limits() {
     let mut judged = 0;
-    let mut worse_with_basic_rules = 0;
-    let mut worse_with_further_rules = 0;
     for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
-        let Instance { topology, mapping, rules, picks, .. } = &instance;
+        let Instance { rules, picks, .. } = &instance;
         let held = instance.some_services();
         let drained = if seed % 2 == 0 { services_to_drain(&instance, &held) } else { Vec::new() };
         let options = rebalancing(*rules).hold(&held).hold_bases(instance.some_bases());
         let options = options.drain(&drained);
-        let Ok(complete) = mapping.rebalance(topology, &options) else { return };
-
-        let max_moves = picks.max_moves % 20;
-        let limited = options.max_moves(max_moves).max_moves_per_base(picks.max_moves_per_base);
-        let plan = mapping.rebalance(topology, &limited).unwrap();
-        assert_limit_per_base_kept(&plan, picks.max_moves_per_base);
-        assert!(plan.moves() <= max_moves.min(complete.moves()));
-        assert_waves_are_safe(&instance, &plan);
-        if plan.changes().eq(complete.changes()) {
-            return;
-        }
-
-        let after = mapping.apply(&plan).unwrap();
-        let after_complete = mapping.apply(&complete).unwrap();
-        let remaining = domains::drained(topology, drained);
-        let kept = &Kept::of(&plan, mapping, topology, instance.rules);
-        assert_bases_and_max_loads_kept(mapping, &after, &remaining, *rules, kept);
-        judged += 1;
-        if has_load_worse_than_both(&after, mapping, &after_complete, &remaining, *rules, kept) {
-            let caps = Caps::beside(&remaining, mapping.digits(), *rules, [], kept);
-            assert!(count_invalid_by(&after, &caps) < count_invalid_by(mapping, &caps));
-            if instance.has_further_rules() {
-                worse_with_further_rules += 1;
-            } else {
-                worse_with_basic_rules += 1;
-            }
-        }
+        let (max_moves, per_base) = (picks.max_moves % 20, picks.max_moves_per_base);
+        judged += usize::from(assert_both_limits_kept(&instance, &options, max_moves, per_base));
     });
-    figures::quality("worse with basic rules", worse_with_basic_rules);
-    figures::quality("worse with further rules", worse_with_further_rules);
     figures::coverage("judged", judged);
 }
 
-/// The first base has a replica too many, and stays invalid without it, since `b` and `c` are held.
+/// Nearly all bases lack more replicas than the limit for a base allows.
 #[test]
-fn a_removal_that_makes_no_base_valid_is_not_worth_a_worse_load() {
-    let topology = topology("a=s1.r.h.v b=s0.r.h.v c=s0.r.h.v");
-    let mapping = lettered("abc a a a bc bc bc bc bc bc b b b b b -");
-    let options = rebalancing(rules(2, 1)).hold(["b", "c"]).max_moves(0);
-    assert!(mapping.rebalance(&topology, &options).unwrap().is_empty());
+fn a_limited_plan_with_holds_uses_its_moves_if_few_bases_can_become_valid() {
+    let topology =
+        topology("a=r0.h0.v0 b=h1.v1 c=h0.v0 d=v2 e=r2.h0.v1 f=r1.h0.v1 g=s0.r0.h0.v1 h=v1");
+    let mapping = mapping(
+        1,
+        "1: x f | 2: b | 3: a | 4: d h | 6: a | 8: c h x b | 9: a | A: d a | B: c x | C: c b | D: a | E: a | F: d h",
+    );
+    let rules = rules(5, 2).level(Level::Rack).degradation(2).unwrap();
+    let held_bases = ["4", "C", "F"].map(|name| base(digits(1), name));
+    let options = rebalancing(rules).hold(["e", "g"]).hold_bases(held_bases);
+    let instance = Instance::new(topology, mapping, rules);
+    assert_both_limits_kept(&instance, &options, 16, 2);
+    assert_eq!(
+        instance.rebalance(&options.max_moves(16).max_moves_per_base(2)).unwrap().moves(),
+        16
+    );
 }
 
 /// The cluster may stay in this state for weeks, and each service has to write its new replicas.

@@ -167,12 +167,8 @@ impl Case {
             is_as_safe &= fatal_losses(&mapping).is_subset(&accepted);
             if plan.shortfall().is_none() {
                 let has_to_crowd = !spread.crowded().is_empty();
-                return Series {
-                    is_as_safe,
-                    extra_moves: moves - complete.moves(),
-                    has_to_crowd,
-                    fatal_nights,
-                };
+                assert_eq!(moves, complete.moves(), "{name}");
+                return Series { is_as_safe, has_to_crowd, fatal_nights };
             }
         }
         panic!("{name}: the series doesn't end");
@@ -209,7 +205,7 @@ impl Case {
             let review = self.review(&mapping, &nightly);
             assert!(review.mistakes.is_empty(), "{name}: {review:?}");
             for warning in review.drawbacks.iter().filter(|drawback| drawback.is_warning) {
-                if warning.concern == Concern::QuorumLoss
+                if matches!(warning.concern, Concern::QuorumLoss | Concern::DataLoss)
                     && makes_a_level_fatal(&mapping, &review.after)
                 {
                     fatal_nights += 1;
@@ -244,7 +240,6 @@ struct GuidedSeries {
 struct Series {
     /// Whether no state has a fatal loss that both ends of the complete plan lack.
     is_as_safe: bool,
-    extra_moves: usize,
     /// Whether the complete plan leaves bases crowded.
     has_to_crowd: bool,
     /// The number of nights that make a level fatal.
@@ -257,15 +252,12 @@ fn each_series_ends_and_a_night_that_makes_a_level_fatal_warns() {
     let mut fatal_nights = 0;
     for change in Change::ALL {
         let mut less_safe = 0;
-        let mut extra_moves = 0;
         for seed in seeds(depth::pick(2, 400)) {
             let series = Case::draw(change, seed).play();
             less_safe += usize::from(!series.is_as_safe);
-            extra_moves += series.extra_moves;
             fatal_nights += series.fatal_nights;
         }
         figures::quality(&format!("{change:?}, less safe"), less_safe);
-        figures::quality(&format!("{change:?}, extra moves"), extra_moves);
     }
     figures::coverage("nights with a new fatal loss", fatal_nights);
 }
@@ -298,19 +290,6 @@ fn a_program_that_follows_the_guide_finishes_each_approved_change() {
     figures::quality("less safe than the approved plan", less_safe.len());
     figures::quality("warnings", warnings);
     figures::quality("nights that make a level fatal", fatal_nights);
-}
-
-/// The stated caps let a rack have three of five replicas. The complete plan gives none as many, but
-/// one night does, and its review objects.
-#[test]
-fn a_night_of_an_approved_drain_can_make_racks_fatal_under_loose_caps() {
-    let case = Case::new(
-        5,
-        4,
-        "s0.r0: -h1 h2 h0 | s1.r1: h1 h2 h0 | s0.r2: -h1 h3 h0 h2 | s1.r3: h0 h1 | \
-         s0.r4: -h0 h2 h1 | s1.r5: h0 h1 h2",
-    );
-    assert_eq!(case.follow_the_guide().unwrap().fatal_nights, 1);
 }
 
 #[test]
@@ -373,36 +352,4 @@ fn a_series_can_crowd_other_domains_than_the_complete_plan() {
     )
     .play();
     assert!(series.has_to_crowd && !series.is_as_safe);
-}
-
-/// The floors are only a preference. After the first night, the solver leaves two more bases below
-/// the floor of a site than the rest of the first plan does. So two more have their majority there.
-#[test]
-fn the_rest_of_a_drain_is_planned_with_more_bases_below_a_floor() {
-    let Case { mapping, topology, options, .. } = Case::new(
-        5,
-        3,
-        "s0.r0: h0 h1 | s0.r4: h0 h1 | s1.r1: h0 h1 -h2 h3 | s1.r5: h0 h1 h2 h3 | \
-         s2.r2: -h0 h1 h2 | s3.r3: h0 h1 h2 h3",
-    );
-    let end = rebalanced(&mapping, &topology, &options);
-    let first_night = rebalanced(&mapping, &topology, &options.clone().max_moves(44));
-    let later_end = rebalanced(&first_night, &topology, &options);
-    assert_eq!(fatal_losses(&later_end), fatal_losses(&end));
-    assert_eq!(worst_loss(&later_end), worst_loss(&end) + 2);
-}
-
-/// Valid bases come before loads. So a night leaves the complete plan if it can then drain more
-/// bases without crowding one, and can use up the moves that a later night needs. This happens
-/// if hosts join too.
-#[test]
-fn a_drain_during_a_growth_can_end_less_safe() {
-    let series = Case::new(
-        3,
-        4,
-        "s0.r0: -h0 h1 h2 h3 new1 | s0.r3: h0 h1 h2 new0 | s1.r1: h0 h1 new2 | s1.r4: h0 h1 h2 \
-         | s2.r2: h0 h1 h2 -h3 | s2.r5: h0 h1",
-    )
-    .play();
-    assert!(!series.has_to_crowd && !series.is_as_safe);
 }

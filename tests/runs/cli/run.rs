@@ -305,7 +305,7 @@ fn waves_go_in_their_order() {
     let lab = Lab::growing();
     let text = complaint(&mut lab.run("--wave 2"), 2);
     assert!(text.contains("--wave 1"), "{text}");
-    assert_refused(&mut lab.run("--wave 4"), 2, "wave 1 has to come first");
+    assert_refused(&mut lab.run("--wave 3"), 2, "wave 1 has to come first");
     lab.assert_no_changing_request();
 
     assert_eq!(lab.report("--wave 1", 0)["done"], 6);

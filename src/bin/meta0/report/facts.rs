@@ -54,7 +54,6 @@ impl Facts<'_> {
         if let Some(crowded) = self.crowded() {
             facts.push(Fact::new("spread", crowded));
         }
-        facts.extend(Fact::list("limit", self.budget()));
         if let Some(copies) = self.copies
             && copies.are_any()
         {
@@ -157,13 +156,6 @@ impl Facts<'_> {
             return Some(text);
         }
         Some(format!("{text}, {} before", grouped(crowded_before)))
-    }
-
-    /// What the moves of a limited plan achieve, and what is proven about other plans.
-    fn budget(&self) -> Vec<String> {
-        let budget = self.review.plan.shortfall().and_then(|shortfall| shortfall.budget);
-        let sentences = budget.map_or_default(|budget| budget.to_string());
-        sentences.split_terminator("; ").map(str::to_owned).collect()
     }
 
     /// The first breach of the worst kinds.

@@ -21,7 +21,6 @@ mod worst;
 
 use std::{fmt, iter};
 
-use meta0::proof::Budget;
 use meta0::reports::{Breach, BreachKind};
 use meta0::{CheckReport, Level, Plan, Topology};
 use serde::Serialize;
@@ -420,9 +419,6 @@ pub(crate) struct PlanCounts {
     lower_bound: Option<usize>,
     minimal: bool,
     waves: usize,
-    /// Present if --max-moves makes the plan incomplete.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    budget: Option<Budget>,
 }
 
 impl PlanCounts {
@@ -439,7 +435,6 @@ impl PlanCounts {
             lower_bound,
             minimal: lower_bound == Some(plan.moves()),
             waves: plan.waves().len(),
-            budget: plan.shortfall().and_then(|shortfall| shortfall.budget),
         }
     }
 }

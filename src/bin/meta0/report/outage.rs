@@ -6,18 +6,16 @@ use std::net::{IpAddr, SocketAddr};
 use std::{env, fmt};
 
 use clap::{Arg, Args, Command};
-use itertools::Itertools;
 use meta0::parts::ServiceIndex;
-use meta0::reports::{BreachKind, ServiceLoad};
-use meta0::review::{Advice, Review};
+use meta0::reports::BreachKind;
+use meta0::review::Advice;
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
-use crate::cluster::topology::take_domains;
-use crate::failure::advice::{SAME_INPUT, priced_hint, risk_lines};
+use crate::failure::advice::{priced_hint, risk_lines};
 use crate::report::Checks;
 use crate::text::note::{About, Hint, Note};
-use crate::text::words::{first_names, plural, quoted, quoted_name, sorted_names};
+use crate::text::words::{first_names, plural, quoted, sorted_names};
 
 /// The parts of a cluster that are down or missing. Prints as `host par1.r01.h07 is down`.
 #[derive(Debug)]
@@ -108,24 +106,6 @@ impl fmt::Display for Outage {
         let sentences: Vec<_> = self.notes().iter().map(Note::sentence).collect();
         f.write_str(&sentences.join("; "))
     }
-}
-
-/// The hint for the lost replicas that a limited plan leaves although it has the moves for them.
-pub(super) fn decommission_hint(checks: Checks<'_>, review: &Review) -> Option<Hint> {
-    let held: BTreeSet<_> = review.plan.held().collect();
-    let is_lost = |load: &&ServiceLoad| !load.up && load.load > 0 && !held.contains(load.name());
-    let lost = checks.state.loads().iter().filter(is_lost);
-    let mut listed = lost.clone().filter_map(|load| load.service).collect();
-    let domains = take_domains(checks.topology, &mut listed, |_| true, 2);
-    let single = lost.filter(|load| load.service.is_none_or(|service| listed.contains(&service)));
-    let names = domains
-        .into_iter()
-        .map(quoted_name)
-        .chain(single.map(|load| quoted_name(load.name())))
-        .join(" ");
-    (!names.is_empty()).then(|| {
-        format!("`meta0 decommission {names}` replaces the lost replicas first, even if loads get worse{SAME_INPUT}").into()
-    })
 }
 
 fn sentence(names: &[String], state: &str) -> String {

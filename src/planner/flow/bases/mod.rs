@@ -181,18 +181,6 @@ impl<'a> Bases<'a> {
         self.before.own(base)
     }
 
-    /// The own services of a base, without repeats.
-    #[inline]
-    pub(crate) fn distinct_own(&self, base: usize) -> impl Iterator<Item = Place> {
-        // Repeats are adjacent.
-        let mut previous = Place::NONE;
-        self.own(base).filter(move |&service| {
-            let is_repeat = service == previous;
-            previous = service;
-            !is_repeat
-        })
-    }
-
     /// The own services of a base that aren't in their old cells. Only these can be lost, and most
     /// bases have few.
     #[inline]
@@ -305,14 +293,7 @@ impl<'a> Bases<'a> {
         caps: &Caps,
         full_domains: &mut FullDomains,
     ) {
-        let held = self.without(base, leaving);
-        match self.waiver(base) {
-            None => full_domains.fill(held, caps, None),
-            Some(waiver) => {
-                let with_stays = held.chain(waiver.stays.iter().copied());
-                full_domains.fill(with_stays, caps, Some(waiver));
-            }
-        }
+        full_domains.fill(self.without(base, leaving), caps, self.waiver(base));
     }
 
     /// The rules that a base may break; `None` if it has to keep all.
@@ -321,21 +302,11 @@ impl<'a> Bases<'a> {
         self.waivers.get(base).map(|waiver| &**waiver)
     }
 
-    /// The leaving replicas of a base that a limited plan has chosen to keep.
-    #[inline]
-    pub(crate) fn stays(&self, base: usize) -> &[Place] {
-        self.waiver(base).map_or(&[], |waiver| &waiver.stays)
-    }
-
     /// Whether a base could get a service after it has lost the service `leaving`.
     pub(crate) fn allows(&self, base: usize, leaving: Place, service: Place, caps: &Caps) -> bool {
-        let held = self.without(base, leaving);
         match self.waiver(base) {
             None => caps.allows_replacing(self.row(base), leaving, service),
-            Some(waiver) => {
-                let with_stays = held.chain(waiver.stays.iter().copied());
-                waiver.allows(&with_stays, service, caps)
-            }
+            Some(waiver) => waiver.allows(&self.without(base, leaving), service, caps),
         }
     }
 

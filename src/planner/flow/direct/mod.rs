@@ -3,8 +3,7 @@
 //! After the first raise, most paths are a single change of one base. They lead from a service with
 //! too many replicas, or from a base that lacks one, to a service with too few. A [`Mover`]
 //! makes such changes in passes over the table, without the bases by service. The search does the
-//! rest. A [limited plan](crate::planner::limited) uses the same passes to repair many bases at
-//! once.
+//! rest.
 //!
 //! All these changes keep the even caps and the [floors](crate::planner::caps::Floors). Bases that
 //! are crowded or below a floor move first. Other bases, except [waiting](super::waiting) ones, and
@@ -78,7 +77,7 @@ impl Solver<'_> {
     }
 
     /// The services that lack replicas, ascending.
-    pub(crate) fn lacking_services(&self) -> impl Iterator<Item = Place> {
+    fn lacking_services(&self) -> impl Iterator<Item = Place> {
         self.caps.open().filter(|place| self.tree.excess[place.index()] < 0)
     }
 

@@ -60,12 +60,6 @@ impl Solver<'_> {
         self.layers.fill(Layer::NONE);
         self.queue.clear();
         self.sealed.clear();
-        // The single changes cost about one visit of each base, so only a long search pays for them.
-        if self.visits >= self.bases.changed.len()
-            && let Some(by_service) = &mut self.by_service
-        {
-            by_service.find_single_changes(&self.bases);
-        }
         self.visits = 0;
 
         let tree = &self.tree;

@@ -5,28 +5,17 @@
 //! the rest of the round. Each node tries each of its arcs until the arc fails once.
 
 use crate::planner::flow::bases::Short;
-use crate::planner::flow::path::{Arrival, Path, Waypoint};
+use crate::planner::flow::path::{Arrival, Waypoint};
 use crate::planner::flow::solver::{Cursor, Solver, Stage};
 use crate::planner::flow::sorted_services::{Layer, SEEDS};
 use crate::planner::flow::vacancy::Vacancy;
 use crate::util::{Node, Place};
 
-/// Decides whether a path that has reached a deficit is taken.
-type Accept<'a> = dyn FnMut(&Path) -> bool + 'a;
-
 impl Solver<'_> {
-    /// Takes paths along the layers, and returns their number. At most `max` start at a node with
-    /// excess. A path that `accept` rejects is undone. If `accept` rejects no path, at least one is
-    /// taken.
-    pub(crate) fn take_paths(
-        &mut self,
-        max: usize,
-        mut accept: impl FnMut(&Path) -> bool,
-    ) -> usize {
+    /// Takes at least one path along the layers, and returns their number.
+    pub(crate) fn take_paths(&mut self) -> usize {
         self.start_round();
-        let from_nodes = self.take_paths_from_nodes(max, &mut accept);
-        let from_bases = self.take_paths_from_short_bases(&mut accept);
-        from_nodes + from_bases
+        self.take_paths_from_nodes() + self.take_paths_from_short_bases()
     }
 
     /// Makes the services that a step can lead to the candidates, and resets the cursors.
@@ -39,8 +28,8 @@ impl Solver<'_> {
         self.cursors.fill(Cursor::START);
     }
 
-    /// Takes up to `max` paths from the nodes with excess, and returns their number.
-    fn take_paths_from_nodes(&mut self, max: usize, accept: &mut Accept<'_>) -> usize {
+    /// Takes paths from the nodes with excess, and returns their number.
+    fn take_paths_from_nodes(&mut self) -> usize {
         let mut taken = 0;
         for index in 0..self.queue.len() {
             let node = self.queue[index];
@@ -48,9 +37,9 @@ impl Solver<'_> {
             if self.layers[node.index()] != Layer::FIRST {
                 break;
             }
-            while self.tree.excess[node.index()] > 0 && taken < max {
+            while self.tree.excess[node.index()] > 0 {
                 self.path.waypoints.push(Waypoint { node, arrival: Arrival::Source });
-                if !self.complete_path(accept) {
+                if !self.complete_path() {
                     break;
                 }
                 self.tree.excess[node.index()] -= 1;
@@ -61,11 +50,11 @@ impl Solver<'_> {
     }
 
     /// Takes paths from the bases that lack replicas, and returns their number.
-    fn take_paths_from_short_bases(&mut self, accept: &mut Accept<'_>) -> usize {
+    fn take_paths_from_short_bases(&mut self) -> usize {
         let mut taken = 0;
         let mut short = std::mem::take(&mut self.short);
         for Short { base, lacking } in &mut short {
-            while *lacking > 0 && self.take_path_from_base(*base, accept) {
+            while *lacking > 0 && self.take_path_from_base(*base) {
                 *lacking -= 1;
                 taken += 1;
             }
@@ -76,11 +65,11 @@ impl Solver<'_> {
     }
 
     /// Takes a path that gives a short base one more replica. Returns whether there is one.
-    fn take_path_from_base(&mut self, base: u32, accept: &mut Accept<'_>) -> bool {
+    fn take_path_from_base(&mut self, base: u32) -> bool {
         let vacancy = Vacancy::of_short_base(base);
         while let Some(first) = self.fill_vacancy(vacancy, Layer::FIRST.next_step()) {
             self.path.waypoints.push(first);
-            if self.complete_path(accept) {
+            if self.complete_path() {
                 return true;
             }
         }
@@ -89,14 +78,10 @@ impl Solver<'_> {
 
     /// Continues the current path to a deficit, and returns whether the path is taken. Otherwise
     /// the path is undone.
-    fn complete_path(&mut self, accept: &mut Accept<'_>) -> bool {
+    fn complete_path(&mut self) -> bool {
         while let Some(&last) = self.path.waypoints.last() {
             let node = last.node;
             if self.tree.excess[node.index()] < 0 {
-                if !accept(&self.path) {
-                    self.undo_path();
-                    return false;
-                }
                 self.tree.excess[node.index()] += 1;
                 self.commit_path();
                 return true;
@@ -124,13 +109,6 @@ impl Solver<'_> {
             }
         }
         self.path.waypoints.clear();
-    }
-
-    /// Ends the current path, and reverts its arcs, the last one first.
-    fn undo_path(&mut self) {
-        while let Some(waypoint) = self.path.waypoints.pop() {
-            self.undo_arrival(waypoint);
-        }
     }
 
     /// Reverts the arc by which the current path reached a node.
@@ -251,9 +229,9 @@ impl Solver<'_> {
     /// Prepares the index for the first change of a base. After this change, the lists of unchanged
     /// bases skip the base. So its services have to find it among their changed bases.
     fn list_as_changed(&mut self, base: u32) {
-        let Some(by_service) = &mut self.by_service else { return };
-        by_service.forget_change(base as usize);
-        if !self.bases.is_changed(base as usize) {
+        if let Some(by_service) = &mut self.by_service
+            && !self.bases.is_changed(base as usize)
+        {
             for place in self.bases.movable(base as usize) {
                 by_service.add(place, base);
             }

@@ -1,8 +1,37 @@
 //! The order in which a run takes the changes of a plan.
 
 use crate::cluster::Base;
-use crate::mapping::Danger;
 use crate::plan::course::Peers;
+
+/// How urgently a base needs a copy. The most urgent sorts first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Danger {
+    NoQuorum {
+        up: usize,
+    },
+    /// It has no data left to lose.
+    NoReplicaUp,
+    /// Some replicas are on services that are down or unknown.
+    ReplicasDown {
+        up: usize,
+    },
+    None,
+}
+
+impl Danger {
+    /// The danger that the services which are down cause.
+    const fn of(replicas: usize, up: usize) -> Self {
+        if up == 0 {
+            Self::NoReplicaUp
+        } else if up <= replicas / 2 {
+            Self::NoQuorum { up }
+        } else if up < replicas {
+            Self::ReplicasDown { up }
+        } else {
+            Self::None
+        }
+    }
+}
 
 /// The order of the bases within a wave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

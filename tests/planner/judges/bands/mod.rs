@@ -113,6 +113,18 @@ impl Bands {
         [self.service_distances(loads), self.domain_distances(loads)].concat()
     }
 
+    /// The most replicas that services, or the domains of a level, have too many or too few.
+    pub(crate) fn misplaced(&self, loads: &[u64]) -> u64 {
+        let mut domain_loads = self.domain_loads(loads).into_iter();
+        let levels =
+            self.domains.iter().map(|bands| domain_loads.by_ref().take(bands.len()).collect());
+        let most = |loads: Vec<(u64, Band)>| {
+            let above: u64 = loads.iter().map(|(load, band)| load.saturating_sub(band.ceil)).sum();
+            above.max(loads.iter().map(|(load, band)| band.floor.saturating_sub(*load)).sum())
+        };
+        levels.chain([self.service_loads(loads)]).map(most).max().unwrap()
+    }
+
     fn service_distances(&self, loads: &[u64]) -> Vec<u64> {
         self.service_loads(loads).into_iter().map(|(load, band)| distance(load, band)).collect()
     }

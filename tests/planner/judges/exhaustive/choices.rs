@@ -153,16 +153,6 @@ impl<'a> Choices<'a> {
         reached
     }
 
-    /// All balanced loads of complete bases, whether or not the caps allow them.
-    pub(super) fn balanced(&self, bands: &Bands) -> Vec<Vec<u64>> {
-        let total = self.before.num_bases() as u64 * u64::from(self.caps.rules.replicas());
-        (0..self.num_states())
-            .map(|state| self.loads(state))
-            .filter(|loads| loads.iter().sum::<u64>() == total)
-            .filter(|loads| bands.distance(loads) == Distance::ZERO)
-            .collect()
-    }
-
     /// A service gets between none and all of the bases.
     fn radix(&self) -> usize {
         self.before.num_bases() + 1

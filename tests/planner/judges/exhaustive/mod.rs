@@ -1,16 +1,13 @@
 //! Tries every mapping of a tiny cluster.
 //!
-//! The tests of this file use the search to check the [`oracle`]. [`curve()`] uses it to judge plans
-//! with a limited number of moves, which the oracle can't do.
+//! The tests of this file use the search to check the [`oracle`].
 
 mod choices;
-mod curve;
 
 use itertools::Itertools;
 use meta0::{Base, PrefixMapping, Service};
 
 use self::choices::{Choices, Rating};
-pub(crate) use self::curve::{Repairs, curve, misplaced};
 use crate::bands::{self, Bands, Distance};
 use crate::instance::{Instance, Leavers, Size, for_all, instances, satisfiable};
 use crate::judge::{Caps, Standing};

@@ -3,11 +3,8 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::review::Review;
-use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Service, Tolerance, Topology};
+use meta0::{Base, Change, Plan, PrefixMapping, RebalanceOptions, Topology};
 
-use crate::bands::Bands;
-use crate::judge::{self, Caps};
 use crate::plan::is_up;
 
 /// The domains that have at least half of these services.
@@ -96,63 +93,8 @@ pub(super) fn lost_replicas(
     mapping.digits().bases().map(|base| lost(mapping, base, topology, options)).sum()
 }
 
-/// The number of healthy moves that make room for bases with several lost replicas. These bases
-/// come before those that have lost one.
-pub(super) fn room_for_greater_danger(before: &PrefixMapping, review: &Review) -> usize {
-    let Review { plan, options, .. } = review;
-    let target = plan.target(&review.topology);
-    let (mut healthy, copies): (Vec<_>, Vec<_>) =
-        plan.changes().partition(|change| change.from.is_some_and(|from| is_up(&target, from)));
-    let urgent = copies.iter().filter(|copy| lost(before, copy.base, &target, options) > 1);
-    let mut receivers = urgent.filter_map(|copy| copy.to).collect_vec();
-
-    // Each replica that a service receives explains one that it passes on.
-    let mut moves = 0;
-    while let Some(receiver) = receivers.pop() {
-        let passes_on = |change: &Change<'_>| change.from == Some(receiver) && change.to.is_some();
-        if let Some(index) = healthy.iter().position(passes_on) {
-            receivers.extend(healthy.swap_remove(index).to);
-            moves += 1;
-        }
-    }
-    moves
-}
-
-/// Finds a base that a plan leaves alone, and a service that could replace its lost replica. The
-/// service has room even if none of the plan's moves has made any.
-pub(super) fn harmless_replacement(before: &PrefixMapping, review: &Review) -> Option<String> {
-    let Review { plan, after, options, .. } = review;
-    let target = plan.target(&review.topology);
-    let rules = options.get_rules();
-    let caps = Caps::new(&review.topology, before.digits(), rules);
-    let bands = Bands::new(&target, before.digits(), rules, Tolerance::ZERO)?;
-    let index = |name: &str| target.find(name).unwrap().index();
-
-    let mut loads = judge::loads(before, &target);
-    for receiver in plan.changes().filter_map(|change| change.to) {
-        loads[index(receiver)] += 1;
-    }
-    let has_room = |name: &&str| {
-        let mut raised = loads.clone();
-        raised[index(name)] += 1;
-        bands.distances(&raised).iter().zip(bands.distances(&loads)).all(|(&new, old)| new <= old)
-    };
-    let open = target.services().iter().filter(|service| service.is_available());
-    let receivers = open.map(Service::address).filter(has_room).collect_vec();
-
-    let waits = |&base: &Base| {
-        lost(after, base, &target, options) == 1 && !plan.changed_bases().contains(&base)
-    };
-    let mut pairs = before.digits().bases().filter(waits).cartesian_product(receivers);
-    let (base, receiver) = pairs.find(|&(base, receiver)| {
-        let row = after.services_of(base).filter(|name| is_up(&target, name)).chain([receiver]);
-        row.clone().all_unique() && judge::judge_row(row, &caps).is_ok()
-    })?;
-    Some(format!("base {base} to {receiver}"))
-}
-
 /// The final numbers of replicas of the bases that get more.
-pub(super) fn grown_sizes(before: &PrefixMapping, after: &PrefixMapping) -> BTreeSet<usize> {
+pub(super) fn grown_sizes(before: &PrefixMapping, after: &PrefixMapping) -> Vec<usize> {
     let sizes = before.iter().zip(after).map(|((_, old), (_, new))| (old.len(), new.len()));
     sizes.filter(|(old, new)| new > old).map(|(_, new)| new).collect()
 }

@@ -47,8 +47,8 @@ pub(crate) struct RebalanceArgs {
     #[command(flatten)]
     input: InputArgs,
 
-    /// Maximum number of moves. The plan first restores quorums, then repairs bases, then balances
-    /// loads
+    /// Maximum number of moves. The plan is the first part of the complete plan: it restores
+    /// quorums, then repairs bases, then balances loads
     #[arg(long, value_name = "N", help_heading = "Limits")]
     #[arg(value_parser = at_least(0), allow_negative_numbers = true)]
     max_moves: Option<usize>,
@@ -58,7 +58,7 @@ pub(crate) struct RebalanceArgs {
     #[arg(value_parser = at_least(0), allow_negative_numbers = true)]
     max_moves_per_base: Option<usize>,
 
-    /// Show the best result for each number of moves. No plan is written
+    /// Show the result of each --max-moves. No plan is written
     #[arg(long, help_heading = "Output")]
     #[arg(conflicts_with_all = ["max_moves", "max_moves_per_base", "max_per_service"])]
     #[arg(conflicts_with_all = ["max_per_wave", "output", "plan", "strict", "all", "svg"])]
@@ -110,9 +110,9 @@ fn report_curve(
         _ => agree(moves, "move makes", "moves make") + " every base valid and every load balanced",
     };
     let claim = if is_held {
-        "not counted: problems that stay because services or bases keep their replicas"
+        "some problems may stay because services or bases keep their replicas"
     } else {
-        "proven: no plan with as many moves leaves less to repair"
+        "--max-moves N makes the first N of these moves"
     };
     let full_head = format!("{STRONG}{result}{STRONG:#}\n{claim}\n");
     let head = if moves == 0 { result + "\n" } else { full_head.clone() };
@@ -131,13 +131,11 @@ fn curve_section(curve: &Curve) -> Section {
     let explanation = "Invalid bases are repaired first. Then misplaced replicas move, until every \
                        load is in its band.";
     let legend = "misplaced  replicas that have to move until every load is in its band";
-    let table = Table::new([">moves", ">invalid bases", ">misplaced", ">moves per improvement"]);
-    let rows = curve
-        .points
-        .iter()
-        .map(|point| [point.moves, point.to_mend, point.misplaced, point.price].map(Cell::new));
+    let table = Table::new([">moves", ">invalid bases", ">misplaced"]);
+    let rows = curve.summary().into_iter();
+    let rows = rows.map(|point| [point.moves, point.invalid, point.misplaced].map(Cell::new));
     Section::new("Result for each number of moves", explanation)
-        .figure(None, &Chart::new(curve, "invalid bases", |point| point.to_mend))
+        .figure(None, &Chart::new(curve, "invalid bases", |point| point.invalid))
         .figure(None, &Chart::new(curve, "misplaced replicas", |point| point.misplaced))
         .table("Results", table.rows(rows))
         .text(if_any(curve.moves(), |_| format!("{curve}\n{legend}\n")))

@@ -23,7 +23,7 @@ use crate::notes::sizes::store_sizes_hint;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
-use crate::report::outage::{Outage, decommission_hint};
+use crate::report::outage::Outage;
 use crate::report::problems::Problems;
 use crate::report::review::{ReviewKeys, advice_against};
 use crate::report::verdict::Verdict;
@@ -384,12 +384,6 @@ impl<'a> Assessment<'a> {
         let mut hints = Vec::new();
         if let Some(repair) = repair {
             hints.push(self.wording().hint(repair));
-        }
-        if let Some(budget) =
-            self.plan().and_then(Plan::shortfall).and_then(|shortfall| shortfall.budget)
-            && budget.down > budget.least_down()
-        {
-            hints.extend(decommission_hint(self.checks(), self.review));
         }
         if let Some(plan) = self.plan()
             && let Some(shortfall) = plan.shortfall()

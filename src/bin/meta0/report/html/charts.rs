@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
+use itertools::Itertools;
 use meta0::questions::{Curve, CurvePoint};
 use meta0::{CheckReport, Plan};
 
@@ -220,9 +221,11 @@ impl Chart {
         value: impl Fn(&CurvePoint) -> usize,
     ) -> Self {
         let largest = curve.points.iter().map(&value).max().unwrap_or_default();
-        let points = curve.points.iter().map(|point| {
+        // A curve can have far more points than the chart has pixels.
+        let limits = (0..=CHART_WIDTH).map(|x| x * curve.moves() / CHART_WIDTH);
+        let points = limits.map(|moves| curve.after(moves)).dedup().map(|point| {
             let x = point.moves * CHART_WIDTH / curve.moves().max(1);
-            let y = CHART_HEIGHT - value(point) * CHART_HEIGHT / largest.max(1);
+            let y = CHART_HEIGHT - value(&point) * CHART_HEIGHT / largest.max(1);
             [x, y]
         });
         Self { title, largest, moves: curve.moves(), points: points.collect() }

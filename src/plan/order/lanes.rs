@@ -1,0 +1,155 @@
+//! Finds the fewest moves that take one replica from a full service to one with room.
+//!
+//! Such a path usually exists. The remaining moves of a plan are paths to services that end fuller, and
+//! rings. So a move to a full service is the beginning of such a path, or a part of a ring.
+
+use super::item::{Item, Stage};
+use super::room::Room;
+use crate::util::Holder;
+
+/// The changes from one service to another, or its removals. The first in the order is last.
+#[derive(Debug, Clone)]
+struct Lane {
+    to: Holder,
+    items: Vec<u32>,
+}
+
+/// The changes that can come forward.
+#[derive(Debug)]
+pub(super) struct Lanes {
+    /// Changes that can't be taken are dropped as they are found.
+    by_sender: Vec<Vec<Lane>>,
+    /// For each service, the latest search that has reached it.
+    visits: Vec<Visit>,
+    search: u32,
+    /// For each service, whether a search has found no room from there.
+    is_stuck: Vec<bool>,
+    queue: Vec<Holder>,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Visit {
+    search: u32,
+    /// The move that leads to the service.
+    by: u32,
+}
+
+/// What a search may use.
+pub(super) struct Search<'a, F> {
+    pub(super) items: &'a [Item],
+    pub(super) room: &'a Room,
+    /// That of the move which needs room.
+    pub(super) stage: Stage,
+    pub(super) can_take: F,
+}
+
+impl Lanes {
+    /// `order` has all changes, the first in the order first.
+    pub(super) fn new(
+        items: &[Item],
+        order: impl DoubleEndedIterator<Item = u32>,
+        holders: usize,
+    ) -> Self {
+        let mut by_sender = vec![Vec::new(); holders];
+        for index in order.rev() {
+            if let Some(sent) = by_sender.get_mut(items[index as usize].from.index()) {
+                sent.push(index);
+            }
+        }
+        let lanes_of = |mut sent: Vec<u32>| {
+            let receiver = |index: &u32| items[*index as usize].to;
+            sent.sort_by_key(receiver);
+            let lanes = sent.chunk_by(|a, b| receiver(a) == receiver(b));
+            lanes.map(|lane| Lane { to: receiver(&lane[0]), items: lane.to_vec() }).collect()
+        };
+        Self {
+            by_sender: by_sender.into_iter().map(lanes_of).collect(),
+            visits: vec![Visit::default(); holders],
+            search: 0,
+            is_stuck: vec![false; holders],
+            queue: Vec::new(),
+        }
+    }
+
+    /// Lists a change again, which a search may have dropped.
+    pub(super) fn restore(&mut self, index: u32, item: &Item) {
+        let Some(lanes) = self.by_sender.get_mut(item.from.index()) else { return };
+        match lanes.iter_mut().find(|lane| lane.to == item.to) {
+            Some(lane) => lane.items.push(index),
+            None => lanes.push(Lane { to: item.to, items: vec![index] }),
+        }
+    }
+
+    /// Lets searches try the services again from which they have found no room.
+    pub(super) fn retry_all(&mut self) {
+        self.is_stuck.fill(false);
+    }
+
+    /// The shortest path from a service to room, in the order in which its changes can be made: the
+    /// last one first. Empty if there is none.
+    pub(super) fn find(
+        &mut self,
+        full: Holder,
+        search: &Search<'_, impl Fn(usize) -> bool>,
+    ) -> Vec<u32> {
+        if self.is_stuck[full.index()] {
+            return Vec::new();
+        }
+        self.search += 1;
+        self.visits[full.index()].search = self.search;
+        self.queue.clear();
+        self.queue.push(full);
+        let mut reached = 0;
+        while let Some(&sender) = self.queue.get(reached) {
+            reached += 1;
+            if let Some(last) = self.leave(sender, search) {
+                let earlier = |&index: &u32| {
+                    let sender = search.items[index as usize].from;
+                    (sender != full).then(|| self.visits[sender.index()].by)
+                };
+                return std::iter::successors(Some(last), earlier).collect();
+            }
+        }
+        for stuck in &self.queue {
+            self.is_stuck[stuck.index()] = true;
+        }
+        Vec::new()
+    }
+
+    /// The change of the earliest stage that takes a replica from a service to room. Queues the
+    /// receivers that have room once they give one replica away.
+    fn leave(
+        &mut self,
+        sender: Holder,
+        search: &Search<'_, impl Fn(usize) -> bool>,
+    ) -> Option<u32> {
+        let lanes = &mut self.by_sender[sender.index()];
+        let mut best: Option<(Stage, u32)> = None;
+        // Backwards, so that an empty lane can make way for one that is done.
+        for number in (0..lanes.len()).rev() {
+            let lane = &mut lanes[number];
+            while lane.items.pop_if(|index| !(search.can_take)(*index as usize)).is_some() {}
+            let Some(&index) = lane.items.last() else {
+                lanes.swap_remove(number);
+                continue;
+            };
+            let item = &search.items[index as usize];
+            let visit = self.visits.get_mut(item.to.index());
+            let is_visited = visit.as_ref().is_some_and(|visit| visit.search == self.search);
+            if is_visited || item.stage.old_wave() > search.stage.old_wave() {
+                continue;
+            }
+            let left = search.room.left_for(item);
+            if left > 0 {
+                if item.stage <= search.stage {
+                    return Some(index);
+                }
+                best = Some(best.map_or((item.stage, index), |best| best.min((item.stage, index))));
+            } else if let (0, Some(visit)) = (left, visit) {
+                *visit = Visit { search: self.search, by: index };
+                self.queue.push(item.to);
+            }
+        }
+        best.map(|(_, index)| index)
+    }
+}

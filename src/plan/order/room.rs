@@ -1,0 +1,148 @@
+//! The room that services have for further replicas while a plan runs.
+
+use super::cluster::Cluster;
+use super::item::Item;
+use crate::util::Holder;
+
+/// The load of each service, with its limits.
+#[derive(Debug, Clone)]
+pub(super) struct Room {
+    /// By holder.
+    services: Vec<Load>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Load {
+    pub(super) now: i64,
+    /// After the plan.
+    pub(super) end: i64,
+    /// The limit for moves that can wait: one replica above the band and the old load, or the load
+    /// after the plan. This replica lets a ring of moves begin.
+    pub(super) usual_limit: i64,
+    /// The limit for all moves: the maximum load, or the load before or after the plan.
+    pub(super) hard_limit: i64,
+    /// The remaining moves to it that [unlock](Item::unlocks) others. Moves that can wait leave them this
+    /// room. Otherwise full services could wait for each other for ever.
+    reserved: i64,
+    pub(super) maximum: i64,
+    pub(super) weight: u16,
+    /// The number of moves of the plan to this service.
+    pub(super) copies: u32,
+    /// Whether the plan takes replicas from it.
+    pub(super) gives: bool,
+}
+
+impl Load {
+    const UNLIMITED: Self = Self {
+        now: 0,
+        end: 0,
+        usual_limit: i64::MAX,
+        hard_limit: i64::MAX,
+        reserved: 0,
+        maximum: i64::MAX,
+        weight: 1,
+        copies: 0,
+        gives: false,
+    };
+
+    /// Whether it both gets and gives replicas. Only then can it lack room.
+    pub(super) const fn is_relay(&self) -> bool {
+        self.gives && self.copies > 0
+    }
+}
+
+/// Whether any service both gets and gives replicas.
+pub(super) fn has_relays(items: &[Item], holders: usize) -> bool {
+    // The last entry stands for no service.
+    let mut gives = vec![false; holders + 1];
+    let mut gets = gives.clone();
+    for item in items {
+        gives[item.from.index().min(holders)] = true;
+        gets[item.to.index().min(holders)] = true;
+    }
+    gives[..holders].iter().zip(gets).any(|(&gives, gets)| gives && gets)
+}
+
+impl Room {
+    /// The room before the first change.
+    pub(super) fn new(cluster: &Cluster<'_>, items: &[Item]) -> Self {
+        let mut services = vec![Load::UNLIMITED; cluster.holders()];
+        for item in items {
+            if let Some(sender) = services.get_mut(item.from.index()) {
+                sender.end -= 1;
+                sender.gives = true;
+            }
+            if let Some(receiver) = services.get_mut(item.to.index()) {
+                receiver.end += 1;
+                receiver.copies += 1;
+                receiver.reserved += i64::from(item.unlocks);
+            }
+        }
+        let mut room = Self { services };
+        room.count_loads(cluster);
+        room.set_limits(cluster);
+        room
+    }
+
+    /// Whether some order would take a service above its maximum load.
+    pub(super) fn can_overload(&self) -> bool {
+        self.services.iter().any(|load| load.now + i64::from(load.copies) > load.hard_limit)
+    }
+
+    fn count_loads(&mut self, Cluster { mapping, by_name, .. }: &Cluster<'_>) {
+        let loads = mapping.name_loads(by_name.iter().map(|_| false)).loads;
+        for (holder, load) in by_name.iter().zip(loads) {
+            let service = &mut self.services[holder.index()];
+            service.now += i64::from(load);
+            service.end += i64::from(load);
+        }
+    }
+
+    fn set_limits(&mut self, Cluster { topology, shares, .. }: &Cluster<'_>) {
+        let signed = |load: u64| i64::try_from(load).unwrap_or(i64::MAX);
+        for (load, &index) in self.services.iter_mut().zip(topology.by_location()) {
+            let service = topology.at(index);
+            load.weight = service.weight().get();
+            load.maximum = signed(service.limit(u64::MAX));
+            if load.is_relay() {
+                let band =
+                    shares.map_or(load.end, |shares| signed(shares.service_band(index).ceil));
+                load.hard_limit = load.maximum.max(load.now).max(load.end);
+                let usual_limit = band.max(load.now).saturating_add(1).max(load.end);
+                load.usual_limit = usual_limit.min(load.hard_limit);
+            }
+        }
+    }
+
+    pub(super) const fn len(&self) -> usize {
+        self.services.len()
+    }
+
+    #[inline]
+    pub(super) fn of(&self, holder: Holder) -> &Load {
+        &self.services[holder.index()]
+    }
+
+    /// The number of replicas that the receiver of a change can still take from changes of its step.
+    #[inline]
+    pub(super) fn left_for(&self, item: &Item) -> i64 {
+        let Some(load) = self.services.get(item.to.index()) else { return i64::MAX };
+        if item.step.is_urgent() {
+            return load.hard_limit.saturating_sub(load.now);
+        }
+        let reserved = if item.unlocks { 0 } else { load.reserved };
+        load.usual_limit.saturating_sub(load.now + reserved)
+    }
+
+    /// Makes a change if `times` is 1, and takes it back if it is -1.
+    #[inline]
+    pub(super) fn add(&mut self, item: &Item, times: i64) {
+        if let Some(sender) = self.services.get_mut(item.from.index()) {
+            sender.now -= times;
+        }
+        if let Some(receiver) = self.services.get_mut(item.to.index()) {
+            receiver.now += times;
+            receiver.reserved -= times * i64::from(item.unlocks);
+        }
+    }
+}
