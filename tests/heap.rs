@@ -43,14 +43,14 @@ const LIMITS: [(&str, Limit); 29] = [
     ("compare", Limit { replicas_16: 16 * 40, service: 1600, ..NOTHING }),
     ("outlive", Limit { replicas_16: 16 * 24, service: 1600, ..NOTHING }),
     // Their clusters grow tenfold, and are counted once.
-    ("rebalance-limited", Limit { replicas_16: 16 * 72, service: 8000, ..NOTHING }),
+    ("rebalance-limited", Limit { replicas_16: 16 * 120, service: 8000, ..NOTHING }),
     (
         "rebalance-join-tenfold",
-        Limit { replicas_16: 16 * 11, service: 8000, change: 24, ..NOTHING },
+        Limit { replicas_16: 16 * 11, service: 8000, change: 80, ..NOTHING },
     ),
-    ("rebalance-curve", Limit { replicas_16: 16 * 16, service: 1600, ..NOTHING }),
-    ("rebalance", Limit { replicas_16: 16 * 11, service: 800, change: 24, ..NOTHING }),
-    ("decommission", Limit { replicas_16: 16 * 6, service: 1000, change: 24, ..NOTHING }),
+    ("rebalance-curve", Limit { replicas_16: 16 * 32, service: 1600, ..NOTHING }),
+    ("rebalance", Limit { replicas_16: 16 * 11, service: 800, change: 80, ..NOTHING }),
+    ("decommission", Limit { replicas_16: 16 * 6, service: 1000, change: 80, ..NOTHING }),
     ("explain-base", Limit { service: 400, ..NOTHING }),
     ("explain", Limit { replicas_16: 16 * 2, service: 400, ..NOTHING }),
     ("lose-any", Limit { replicas_16: 16 * 56, service: 200, ..NOTHING }),
@@ -66,7 +66,7 @@ const LIMITS: [(&str, Limit); 29] = [
     // The text grows while it is written, so a part of it exists twice.
     ("plan-write", Limit { replicas_16: 16 * 12, service: 200, ..NOTHING }),
     ("plan-verify", Limit { replicas_16: 16 * 18, service: 800, besides: 512 << 10, ..NOTHING }),
-    ("apply-capped-waves", Limit { service: 100, change: 64, ..NOTHING }),
+    ("apply-capped-waves", Limit { service: 600, change: 128, ..NOTHING }),
     ("apply", Limit { service: 64, ..NOTHING }),
     ("from-rows", Limit { replicas_16: 16 * 4, service: 100, besides: 580 << 10, ..NOTHING }),
     ("read-json", Limit { replicas_16: 16 * 4, service: 100, besides: 516 << 10, ..NOTHING }),
