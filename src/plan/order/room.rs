@@ -16,14 +16,15 @@ pub(super) struct Load {
     pub(super) now: i64,
     /// After the plan.
     pub(super) end: i64,
-    /// The limit for moves that can wait: one replica above the band and the old load, or the load
-    /// after the plan. This replica lets a ring of moves begin.
-    pub(super) usual_limit: i64,
+    /// One replica above the band and the old load. This replica lets a ring of moves begin.
+    band_limit: i64,
     /// The limit for all moves: the maximum load, or the load before or after the plan.
     pub(super) hard_limit: i64,
     /// The remaining moves to it that [unlock](Item::unlocks) others. Moves that can wait leave them this
     /// room. Otherwise full services could wait for each other for ever.
     reserved: i64,
+    /// The remaining urgent moves to it.
+    pub(super) urgent: i64,
     pub(super) maximum: i64,
     pub(super) weight: u16,
     /// The number of moves of the plan to this service.
@@ -36,14 +37,22 @@ impl Load {
     const UNLIMITED: Self = Self {
         now: 0,
         end: 0,
-        usual_limit: i64::MAX,
+        band_limit: i64::MAX,
         hard_limit: i64::MAX,
         reserved: 0,
+        urgent: 0,
         maximum: i64::MAX,
         weight: 1,
         copies: 0,
         gives: false,
     };
+
+    /// The limit for moves that can wait, while so many `urgent` ones are still to come. If the plan ends
+    /// above the band, they may use the room that the urgent ones don't need.
+    #[inline]
+    pub(super) fn usual_limit(&self, urgent: i64) -> i64 {
+        self.band_limit.max(self.end - urgent)
+    }
 
     /// Whether it both gets and gives replicas. Only then can it lack room.
     pub(super) const fn is_relay(&self) -> bool {
@@ -76,6 +85,7 @@ impl Room {
                 receiver.end += 1;
                 receiver.copies += 1;
                 receiver.reserved += i64::from(item.unlocks);
+                receiver.urgent += i64::from(item.step.is_urgent());
             }
         }
         let mut room = Self { services };
@@ -108,8 +118,7 @@ impl Room {
                 let band =
                     shares.map_or(load.end, |shares| signed(shares.service_band(index).ceil));
                 load.hard_limit = load.maximum.max(load.now).max(load.end);
-                let usual_limit = band.max(load.now).saturating_add(1).max(load.end);
-                load.usual_limit = usual_limit.min(load.hard_limit);
+                load.band_limit = band.max(load.now).saturating_add(1).min(load.hard_limit);
             }
         }
     }
@@ -131,7 +140,7 @@ impl Room {
             return load.hard_limit.saturating_sub(load.now);
         }
         let reserved = if item.unlocks { 0 } else { load.reserved };
-        load.usual_limit.saturating_sub(load.now + reserved)
+        load.usual_limit(load.urgent).saturating_sub(load.now + reserved)
     }
 
     /// Makes a change if `times` is 1, and takes it back if it is -1.
@@ -143,6 +152,7 @@ impl Room {
         if let Some(receiver) = self.services.get_mut(item.to.index()) {
             receiver.now += times;
             receiver.reserved -= times * i64::from(item.unlocks);
+            receiver.urgent -= times * i64::from(item.step.is_urgent());
         }
     }
 }

@@ -93,6 +93,8 @@ struct Relays<'a> {
 #[derive(Clone, Default)]
 struct Relay {
     received: i64,
+    /// Those of them that were urgent.
+    urgent: i64,
     /// For each replica that it has given away, the latest wave of this one and the earlier ones.
     given: Vec<usize>,
 }
@@ -107,8 +109,10 @@ impl<'a> Relays<'a> {
     fn receive(&mut self, item: &Item) -> usize {
         let Some(relay) = self.services.get_mut(item.to.index()) else { return 0 };
         relay.received += 1;
+        relay.urgent += i64::from(item.step.is_urgent());
         let load = self.room.of(item.to);
-        if load.now + relay.received <= load.usual_limit {
+        let usual_limit = load.usual_limit(load.urgent - relay.urgent);
+        if load.now + relay.received <= usual_limit {
             return 0;
         }
         // The wave by which it has given enough replicas away to stay within a limit.
@@ -121,7 +125,7 @@ impl<'a> Relays<'a> {
         if item.step.is_urgent() {
             return for_maximum;
         }
-        relief(load.usual_limit).map_or(0, |&wave| wave).max(for_maximum)
+        relief(usual_limit).map_or(0, |&wave| wave).max(for_maximum)
     }
 
     #[inline]

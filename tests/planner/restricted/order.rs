@@ -47,10 +47,12 @@ fn with_max_load(topology: &Topology, max_load: u64) -> Topology {
 }
 
 fn cases(deep: u32) -> impl Iterator<Item = (Case, StdRng)> {
-    seeds(depth::cases(deep).max(12)).map(|seed| {
-        let mut rng = StdRng::seed_from_u64(seed);
-        (Case::draw(seed, &mut rng), rng)
-    })
+    seeds(depth::cases(deep).max(12)).map(case_of)
+}
+
+fn case_of(seed: u64) -> (Case, StdRng) {
+    let mut rng = StdRng::seed_from_u64(seed);
+    (Case::draw(seed, &mut rng), rng)
 }
 
 impl Case {
@@ -201,7 +203,8 @@ fn no_other_part_of_the_plan_leaves_less_danger() {
 fn loads_keep_their_limits_after_each_wave_and_each_limited_plan() {
     let mut judged = 0;
     let mut rings = 0;
-    for (case, mut rng) in cases(1_500) {
+    // The limited plan of this seed ends above a band, and other moves come forward before the urgent ones.
+    for (case, mut rng) in cases(1_500).chain([case_of(375)]) {
         let Some(bands) = case.bands() else { continue };
         let Case { seed, mapping, topology, options, complete } = &case;
         let per_base = mapping.rebalance(topology, &options.clone().max_moves_per_base(1)).unwrap();
