@@ -67,7 +67,7 @@ cat <<END
 
 ## Limited plans
 
-A limited plan can take longer than the complete plan. It also solves the complete flow, to say how many moves are left.
+A limited plan solves the complete flow, sorts its moves, and checks what the first ones leave.
 
 | change and limit | complete | limited |
 |---|--:|--:|
