@@ -142,6 +142,23 @@ fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
     assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
 }
 
+/// A counterexample to [`bases_without_a_quorum_start_before_all_others`]. Removals cost no move, so those
+/// that restore a quorum have their own waves. The copy waits for both, although it would fit beside them.
+#[test]
+fn a_copy_for_a_quorum_waits_for_the_removals_that_restore_another_one() {
+    let topology = crate::notation::topology("a=r0.h0.v0 b=r0.h1.v0*500");
+    let rows = (0..16).map(|base| match base {
+        0 => "0: a x".to_owned(),
+        1 => "1: b x y".to_owned(),
+        _ => format!("{base:X}: b"),
+    });
+    let before = crate::notation::mapping(1, &rows.collect_vec().join(" | "));
+    let options = meta0::RebalanceOptions::new(meta0::Rules::new(1).unwrap());
+    let plan = before.rebalance(&topology, &options.drain(["a"])).unwrap();
+    let first_copy = plan.waves().position(|wave| wave.changes().any(|change| change.is_move()));
+    assert_eq!(first_copy, Some(2), "{plan}");
+}
+
 /// An urgent change is the first change of a base that gets its quorum back. It may
 /// miss a wave only because another urgent change uses its sender or its receiver there. Returns
 /// the number of missed waves.
