@@ -23,7 +23,7 @@ mod waves;
 
 pub(crate) use cluster::{Cluster, Known};
 
-use self::item::{Item, number_batches};
+use self::item::{Item, Stage, Step, number_batches};
 use self::queue::{Grouping, Queue};
 use self::rank::Ranker;
 use self::room::{Room, has_relays};
@@ -131,6 +131,11 @@ impl<'a> Order<'a> {
 
     /// The wave of each change. Each rank has its own waves.
     pub(super) fn waves(mut self, capacity: Capacity) -> Vec<usize> {
+        // A limit takes the removals that restore a quorum first, since they are free. No copy waits for them.
+        let removals = Stage::new(Step::Quorum, false, 0);
+        for item in self.items.iter_mut().filter(|item| item.stage == removals) {
+            item.stage = Stage::new(Step::Quorum, false, 1);
+        }
         if self.has_ties {
             number_batches(&mut self.items, self.cluster.mapping.num_bases());
         }

@@ -142,10 +142,9 @@ fn the_removal_of_a_second_name_does_not_make_a_base_urgent() {
     assert!(plan.changes().take(16).map(|change| change.base).eq(before.digits().bases()));
 }
 
-/// A counterexample to [`bases_without_a_quorum_start_before_all_others`]. Removals cost no move, so those
-/// that restore a quorum have their own waves. The copy waits for both, although it would fit beside them.
+/// The removals of base 1 restore its quorum, and cost no move.
 #[test]
-fn a_copy_for_a_quorum_waits_for_the_removals_that_restore_another_one() {
+fn a_copy_for_a_quorum_does_not_wait_for_the_removals_that_restore_another_one() {
     let topology = crate::notation::topology("a=r0.h0.v0 b=r0.h1.v0*500");
     let rows = (0..16).map(|base| match base {
         0 => "0: a x".to_owned(),
@@ -156,7 +155,7 @@ fn a_copy_for_a_quorum_waits_for_the_removals_that_restore_another_one() {
     let options = meta0::RebalanceOptions::new(meta0::Rules::new(1).unwrap());
     let plan = before.rebalance(&topology, &options.drain(["a"])).unwrap();
     let first_copy = plan.waves().position(|wave| wave.changes().any(|change| change.is_move()));
-    assert_eq!(first_copy, Some(2), "{plan}");
+    assert_eq!(first_copy, Some(0), "{plan}");
 }
 
 /// An urgent change is the first change of a base that gets its quorum back. It may
