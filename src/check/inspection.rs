@@ -1,5 +1,7 @@
 //! The pass over the table, which finds breaches, loads, and how many domains can fail.
 
+use itertools::Itertools;
+
 use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
 use super::plain::{PassLimits, PlainCounts};
@@ -9,7 +11,7 @@ use super::tolerated::Tolerated;
 use super::wide::WideBases;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{DomainCaps, RuleCaps, Shares};
+use crate::placement::{DomainCaps, Floor, Floors, RuleCaps};
 use crate::util::MappingIndex;
 
 /// The service that a name in the mapping stands for. Known services come first, ascending by
@@ -160,12 +162,13 @@ impl<'a> Inspection<'a> {
         inspection
     }
 
-    /// Inspects all bases. `shares` is `None` if the rules can't be satisfied.
-    pub(super) fn run(mut self, shares: Option<&Shares>) -> Findings {
-        self.caps = DomainCaps::new(self.topology, self.rules, shares).by_rule;
+    /// Inspects all bases.
+    pub(super) fn run(mut self, caps: &DomainCaps) -> Findings {
+        self.caps = [&caps.by_rule[..], &caps.bare].concat();
+        self.caps.sort_by_key(|caps| caps.level);
+        self.find_bases_below(&caps.floors);
         let has_named_caps = Level::ALL.iter().any(|&level| self.topology.has_named_caps(level));
-        let has_even_caps = self.rules.is_spread() && shares.is_some();
-        if has_named_caps || has_even_caps {
+        if has_named_caps || self.rules.is_spread() || !caps.bare.is_empty() {
             // These caps differ between domains, so a shape doesn't tell whether a base keeps them.
             // They get their own pass, and the main pass must not count their breaches again.
             self.find_crowded_bases();
@@ -179,13 +182,53 @@ impl<'a> Inspection<'a> {
     fn find_crowded_bases(&mut self) {
         let mut by_level = [const { Vec::new() }; 4];
         for caps in self.caps.iter().filter(|caps| caps.rule == CapRule::AtMost) {
-            by_level[caps.level.index()].clone_from(&caps.most);
+            let smallest = &mut by_level[caps.level.index()];
+            smallest.resize(caps.most.len(), u16::MAX);
+            smallest.iter_mut().zip(&caps.most).for_each(|(cap, &other)| *cap = other.min(*cap));
         }
         let mapping = self.names.mapping;
         let spread = CappedServices::new(self.topology, &by_level).spread(mapping);
         for base in spread.crowded {
             self.gather(mapping.row(base.index()));
             self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
+        }
+    }
+
+    /// Finds the bases that have their replicas, all on available services, but too few in some domain. Any
+    /// other base has a breach that comes first, and its repair may reach the floor.
+    fn find_bases_below(&mut self, floors: &Floors) {
+        if floors.is_empty() {
+            return;
+        }
+        let Self { names, topology, peers, breaches, rules, .. } = self;
+        let place_of = |peer: &Peer| match *peer {
+            Peer::Known(service) if is_available(topology, service) => {
+                Some(topology.place(service).index())
+            }
+            _ => None,
+        };
+        let places: Vec<_> = peers.iter().map(place_of).collect();
+        for (base, row) in names.mapping.digits().bases().zip(names.mapping.rows()) {
+            if row.len() != usize::from(rules.replicas())
+                || row.iter().any(|name| places[name.index()].is_none())
+            {
+                continue;
+            }
+            let is_missed = |floor: &&Floor| {
+                let places = row.iter().filter_map(|name| places[name.index()]);
+                places.filter(|place| floor.places.contains(place)).count() < floor.least.into()
+            };
+            let Some(floor) = floors.all().iter().rev().find(is_missed) else { continue };
+            breaches.add(BreachKind::BelowFloor, || {
+                let domain = topology.domains(floor.level)[floor.domain].name().to_owned();
+                let rule =
+                    BrokenRule::BelowFloor { level: floor.level, domain, floor: floor.least };
+                Breach::new(
+                    base,
+                    names.list(row.iter().map(|name| peers[name.index()]).sorted()),
+                    rule,
+                )
+            });
         }
     }
 

@@ -54,6 +54,8 @@ pub use breach::{Breach, BreachKind, BrokenRule, OverCap};
 pub use highest::HighestLoad;
 
 pub use load::{DomainLoad, ServiceLoad};
+#[cfg(feature = "review")]
+pub(crate) use operation::Checker;
 pub use report::{CheckReport, CheckSummary};
 pub use space::UsableSpace;
 pub use spread::Spread;

@@ -4,9 +4,9 @@ use super::CheckOptions;
 use super::inspection::Inspection;
 use super::report::CheckReport;
 use super::spread::{CappedServices, Spread};
-use crate::cluster::{Rules, Tolerance, Topology};
+use crate::cluster::{Level, Rules, Tolerance, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{Held, RulesInForce, Shares};
+use crate::placement::{Bounds, DomainCaps, Held, RulesInForce, Unsatisfiable};
 
 /// # Check
 impl PrefixMapping {
@@ -43,8 +43,7 @@ impl PrefixMapping {
         options: &CheckOptions,
         names: &[String],
     ) -> CheckReport {
-        let held = Held::new(self, topology, names, &[]);
-        self.check_beside(&held, held.rules_in_force(options.rules), options)
+        Checker::new(self, topology, options, names).check()
     }
 
     /// The check by the rules of a plan, which need not be the default ones of its result.
@@ -55,21 +54,7 @@ impl PrefixMapping {
         tolerance: Tolerance,
     ) -> CheckReport {
         let options = CheckOptions::default().tolerance(tolerance);
-        self.check_beside(&Held::new(self, topology, &[], &[]), rules, &options)
-    }
-
-    /// `rules` replace those of the options.
-    fn check_beside(
-        &self,
-        held: &Held<'_>,
-        rules: RulesInForce,
-        options: &CheckOptions,
-    ) -> CheckReport {
-        let topology = held.topology;
-        let shares = Shares::beside(held, rules, options.tolerance);
-        let options = CheckOptions { rules: rules.to_rules(), ..*options };
-        let findings = Inspection::new(self, topology, &options).run(shares.as_ref().ok());
-        CheckReport::new(topology, rules, self.num_bases() as u64, shares, findings)
+        Checker::under(&Held::new(self, topology, &[], &[]), rules, &options).check()
     }
 
     /// Finds the crowded bases, and counts those that the loss of one domain would destroy.
@@ -89,19 +74,66 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        self.spread_with_holds(topology, rules, &[])
+        Checker::new(self, topology, &CheckOptions::new(rules), &[]).spread()
+    }
+}
+
+/// A mapping with the bounds by which it is checked.
+pub(crate) struct Checker<'a> {
+    mapping: &'a PrefixMapping,
+    topology: &'a Topology,
+    rules: RulesInForce,
+    /// Their rules state the caps in force.
+    options: CheckOptions,
+    bounds: Result<Bounds, Unsatisfiable>,
+}
+
+impl<'a> Checker<'a> {
+    /// With the bounds that a plan aims at if it holds some services.
+    pub(crate) fn new(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        options: &CheckOptions,
+        names: &[String],
+    ) -> Self {
+        let held = Held::new(mapping, topology, names, &[]);
+        Self::under(&held, held.rules_in_force(options.rules), options)
     }
 
-    /// The spread with the even caps of a plan that holds some services.
-    pub(crate) fn spread_with_holds(
-        &self,
-        topology: &Topology,
-        rules: Rules,
-        hold: &[String],
-    ) -> Spread {
-        let fixed = Held::new(self, topology, hold, &[]);
-        let rules = fixed.rules_in_force(rules);
-        let shares = Shares::beside(&fixed, rules, Tolerance::ZERO).ok();
-        CappedServices::even(topology, rules.to_rules(), shares).spread(self)
+    /// `rules` replace those of the options.
+    fn under(held: &Held<'a>, rules: RulesInForce, options: &CheckOptions) -> Self {
+        Self {
+            mapping: held.mapping,
+            topology: held.topology,
+            rules,
+            options: CheckOptions { rules: rules.to_rules(), ..*options },
+            bounds: Bounds::of_check(held, rules, options.tolerance),
+        }
+    }
+
+    pub(crate) fn check(self) -> CheckReport {
+        let Self { mapping, topology, rules, options, bounds } = self;
+        let inspection = Inspection::new(mapping, topology, &options);
+        let findings = match &bounds {
+            Ok(bounds) => inspection.run(&bounds.caps),
+            Err(_) => inspection.run(&DomainCaps::new(topology, options.rules, None)),
+        };
+        let shares = bounds.map(|bounds| bounds.shares);
+        let mut report =
+            CheckReport::new(topology, rules, mapping.num_bases() as u64, shares, findings);
+        if rules.is_loosened() {
+            let caps = Level::ALL.map(|level| {
+                rules.bare_caps()[level.index()]
+                    .map_or_default(|cap| vec![cap; topology.domains(level).len()])
+            });
+            report.above_bare_caps =
+                CappedServices::new(topology, &caps).spread(mapping).crowded.len() as u64;
+        }
+        report
+    }
+
+    pub(crate) fn spread(&self) -> Spread {
+        let shares = self.bounds.as_ref().ok().map(|bounds| &bounds.shares);
+        CappedServices::even(self.topology, self.options.rules, shares).spread(self.mapping)
     }
 }

@@ -95,6 +95,7 @@ pub struct CheckReport {
     rules: RulesInForce,
     /// The number of bases, with the missing ones.
     pub(super) bases: u64,
+    pub(super) above_bare_caps: u64,
     breaches: Breaches,
     tolerated: [Option<u32>; 4],
     // Plans and reviews keep copies of reports, which share these large parts.
@@ -108,7 +109,7 @@ pub struct CheckReport {
 impl fmt::Debug for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => CheckReport {
-            rules, bases, breaches, tolerated, loads: Brief(loads.iter()), outside_band,
+            rules, bases, above_bare_caps, breaches, tolerated, loads: Brief(loads.iter()), outside_band,
             domain_loads: each_brief(domain_loads), domains_outside_band, unsatisfiable,
         }}
     }
@@ -140,6 +141,7 @@ impl CheckReport {
         Self {
             rules,
             bases,
+            above_bare_caps: 0,
             breaches,
             tolerated: tolerated.0,
             loads: Arc::new(service_loads),
@@ -305,6 +307,31 @@ impl CheckReport {
             faults.push(format!("{} outside {bands}", plural(outside, "replica")));
         }
         faults.join(" and ")
+    }
+
+    /// The number of bases that exceed a [bare cap](RulesInForce::bare_cap), because maximum loads or put
+    /// locks leave too little room. They can be valid, but are less safe than the cluster allows. A stated
+    /// cap has no tighter bare cap.
+    ///
+    /// # Examples
+    ///
+    /// The two hosts of `rack3` can take only 14 of 16 bases:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let limited = Topology::new(cluster.services().iter().cloned().map(|service| match service.address() {
+    ///     "s5" | "s6" => service.with_max_load(7.try_into().ok()),
+    ///     _ => service,
+    /// }))?;
+    /// let mapping = PrefixMapping::bootstrap(&limited, Digits::try_from(1)?, &BootstrapOptions::default())?;
+    /// let report = mapping.check(&limited, &CheckOptions::default());
+    /// assert_eq!((report.is_clean(), report.above_bare_caps()), (true, 2));
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub const fn above_bare_caps(&self) -> u64 {
+        self.above_bare_caps
     }
 
     /// The number of breaches of all kinds.

@@ -3,19 +3,26 @@
 use super::CheckOptions;
 use super::inspection::Inspection;
 use crate::cluster::Tolerance;
-use crate::placement::{Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
+use crate::placement::{Bounds, DomainCaps, Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 
-impl Shares {
-    /// The shares of a check in which some services count with their loads.
-    pub(super) fn beside(
+impl Bounds {
+    /// The bounds of a check in which some services count with their loads.
+    ///
+    /// Held replicas can leave a base no room for its floors, and only a plan finds out whether they do. So
+    /// such a check has none.
+    pub(crate) fn of_check(
         held: &Held<'_>,
         rules: RulesInForce,
         tolerance: Tolerance,
     ) -> Result<Self, Unsatisfiable> {
-        let plain = Self::under(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
-        Ok(plain.choose(held, rules, None))
+        let plain =
+            Shares::under(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
+        let shares = plain.choose(held, rules, None);
+        Ok(Self::new(held, if held.is_empty() { rules } else { rules.without_floors() }, shares))
     }
+}
 
+impl Shares {
     /// Turns plain shares into those that apply. `stored` is the kind that a plan was made for.
     ///
     /// A hold alone must cause no moves. So a mapping keeps the first kind for which it is valid and
@@ -35,12 +42,12 @@ impl Shares {
             return self;
         }
         let by_loads = held.shares(&self, rules, ShareKind::Held);
-        let capped = held.shares(&self, rules, ShareKind::HeldAndCapped);
         // A bootstrap beside a put lock is balanced by the loads alone.
-        if capped.services() == by_loads.services() || applies(&by_loads) {
+        if applies(&by_loads) {
             return by_loads;
         }
-        capped
+        let capped = held.shares(&self, rules, ShareKind::HeldAndCapped);
+        if capped.services() == by_loads.services() { by_loads } else { capped }
     }
 }
 
@@ -51,5 +58,6 @@ fn is_valid_and_balanced(held: &Held<'_>, rules: RulesInForce, shares: &Shares) 
         return false;
     }
     let options = CheckOptions::new(rules.to_rules()).examples(0);
-    Inspection::new(held.mapping, held.topology, &options).run(Some(shares)).breaches.is_empty()
+    let caps = DomainCaps::new(held.topology, options.rules, Some(shares));
+    Inspection::new(held.mapping, held.topology, &options).run(&caps).breaches.is_empty()
 }

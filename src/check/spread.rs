@@ -101,7 +101,7 @@ pub(super) struct CappedServices<'a> {
 
 impl<'a> CappedServices<'a> {
     /// With the even caps. `shares` is `None` if the rules can't be satisfied.
-    pub(super) fn even(topology: &'a Topology, rules: Rules, shares: Option<Shares>) -> Self {
+    pub(super) fn even(topology: &'a Topology, rules: Rules, shares: Option<&Shares>) -> Self {
         let caps = shares.map(|shares| Level::ALL.map(|level| shares.even_caps(level, rules)));
         Self::new(topology, &caps.unwrap_or_default())
     }

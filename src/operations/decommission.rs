@@ -58,7 +58,9 @@ impl PrefixMapping {
             Strategy::FewestBases => place_greedily(task, survey, |load, _| load.cast_signed()),
             Strategy::MostAvailability => place_greedily(task, survey, load_above_band),
         };
-        self.plan_decommission(topology, services, options, solve)
+        let placer =
+            if options.strategy == Strategy::Optimal { Placer::Flow } else { Placer::Other };
+        self.plan_decommission(topology, services, (options, placer), solve)
     }
 
     /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
@@ -97,7 +99,25 @@ impl PrefixMapping {
     ) -> Result<Plan, DecommissionError> {
         let solve =
             |task: &Task<'_>, survey: Survey<'_>| place_by_choice(task, survey, &mut choose);
-        self.plan_decommission(topology, services, options, solve)
+        self.plan_decommission(topology, services, (options, Placer::Other), solve)
+    }
+
+    /// The decommission of services that are down, without the bases that have no room. Returns these too.
+    #[cfg(feature = "review")]
+    pub(crate) fn decommission_within_room(
+        &self,
+        topology: &Topology,
+        services: &[String],
+        options: &DecommissionOptions,
+    ) -> Option<(Plan, Vec<Base>)> {
+        if let Ok(plan) = self.decommission(topology, services, options) {
+            return Some((plan, Vec::new()));
+        }
+        let goal = Goal::Decommission { services: services.to_vec(), options: options.clone() };
+        let (task, without_room) = Task::within_room(self, topology, goal)?;
+        let solution = task.solve_decommission(task.survey());
+        let proof = task.prove(&solution);
+        Some((task.plan(solution.changes, Some(proof)), without_room))
     }
 
     /// Checks that a decommission is possible, lets `solve` place the freed replicas, and makes the
@@ -106,11 +126,17 @@ impl PrefixMapping {
         &self,
         topology: &Topology,
         services: impl IntoIterator<Item: AsRef<str>>,
-        options: &DecommissionOptions,
+        (options, placer): (&DecommissionOptions, Placer),
         solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
-        let task = self.decommission_task(topology, services, options)?;
+        let goal = Goal::Decommission { services, options: options.clone() };
+        let mut task = self.decommission_task(topology, &goal, options)?;
+        let rules = task.bounds.rules;
+        if placer == Placer::Other && rules.has_floors() {
+            let loose = Task::fitting(self, topology, &goal, Some(rules.without_floors()));
+            task = loose.map_err(DecommissionError::from_rebalance)?;
+        }
         let survey = survey_freed(&task, options)?;
         let solution = solve(&task, survey)?;
         // Only the optimal strategy yields a certificate.
@@ -124,10 +150,9 @@ impl PrefixMapping {
     fn decommission_task<'a>(
         &'a self,
         topology: &'a Topology,
-        services: Vec<String>,
+        goal: &Goal,
         options: &DecommissionOptions,
     ) -> Result<Task<'a>, DecommissionError> {
-        let goal = Goal::Decommission { services, options: options.clone() };
         let error = match Task::new(self, topology, goal.clone()) {
             Ok(task) => return Ok(task),
             Err(error) => DecommissionError::from_rebalance(error),
@@ -139,12 +164,20 @@ impl PrefixMapping {
             && let Some(needed_max_load) = proof.max_load
         {
             let raised = topology.with_max_loads_raised(needed_max_load);
-            if let Ok(task) = Task::new(self, &raised, goal) {
+            if let Ok(task) = Task::new(self, &raised, goal.clone()) {
                 survey_freed(&task, options)?;
             }
         }
         Err(error)
     }
+}
+
+/// What places the freed replicas.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Placer {
+    Flow,
+    /// It looks at one base at a time, so floors could leave a later one no room under the maximum loads.
+    Other,
 }
 
 /// Lets `choose` place one freed replica after another.
@@ -389,7 +422,7 @@ impl fmt::Debug for DecommissionError {
 
 impl DecommissionError {
     /// Converts an error of the planner, which reports all errors as those of a rebalance.
-    fn from_rebalance(error: RebalanceError) -> Self {
+    pub(super) fn from_rebalance(error: RebalanceError) -> Self {
         match error {
             RebalanceError::Unsatisfiable(proof) => Self::Unsatisfiable(proof),
             RebalanceError::UnknownService { service } => Self::UnknownService { service },

@@ -1,6 +1,6 @@
 //! Rebalance: the plan with the fewest moves to a valid and balanced mapping.
 //!
-//! 1. [`Task::new`] computes the fair shares, and decides which replicas may move.
+//! 1. [`Task::repairing`] computes the bounds, and decides which replicas may move.
 //! 2. [`Task::survey`] counts the loads, and finds the bases that break a rule.
 //! 3. [`Task::solve`] finds the moves by a minimum-cost flow, and puts those of each base in order.
 //! 4. [`Task::prove`] computes the lower bound that shows them to be the fewest.
@@ -11,7 +11,7 @@ use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::plan::order::MoveLimits;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{CompletePlan, RebalanceError, Task};
+use crate::planner::{RebalanceError, Task};
 use crate::proof::Goal;
 
 impl PrefixMapping {
@@ -34,9 +34,14 @@ impl PrefixMapping {
     /// [default caps](crate::Rules::in_force) loosen if they have to. If it will return,
     /// [hold](RebalanceOptions::hold) it.
     ///
+    /// A replica that is down is replaced if any service has room for it within the stated caps. If the
+    /// maximum loads don't allow the whole plan then, it repairs as many bases as fit, those with the fewest
+    /// replicas up first. Its goal holds the [other bases](Shortfall::without_room), and the services that are up
+    /// and drained or overloaded.
+    ///
     /// # Errors
     ///
-    /// [`RebalanceError`] if the topology can't satisfy the rules or its maximum loads, if an
+    /// [`RebalanceError`] if the topology can't satisfy the rules, or its maximum loads while no replica is down, if an
     /// option names an unknown service or has an ambiguous name, or if a service is both held and
     /// drained. Also if the plan would start [dead](RebalanceOptions::dead) or
     /// [missing](RebalanceOptions::missing) bases empty, until an option says what to do.
@@ -59,7 +64,7 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
-        let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
+        let task = Task::repairing(self, topology, Goal::Rebalance(options.clone()))?;
         task.keeping_data(task.rebalance())
     }
 }
@@ -75,37 +80,41 @@ impl Task<'_> {
         let proof = self.prove(&solution);
         let plan = self.limited_plan(solution.changes, proof, limits, keeps_caps);
 
-        let Some(complete) = solution.complete else { return plan };
-        match self.shortfall(&plan, &complete, options) {
+        let omitted_moves = solution.complete.map_or(0, |complete| complete.moves - plan.moves());
+        match self.shortfall(&plan, omitted_moves, options) {
             Some(shortfall) => plan.with_shortfall(shortfall),
             None => plan,
         }
     }
 
-    /// The problems that a plan leaves; `None` if there are none. `complete` describes the plan
-    /// without limits on moves.
+    /// The problems that a plan leaves; `None` if there are none. Without limits on moves, it would have
+    /// `omitted_moves` more.
     fn shortfall(
         &self,
         plan: &Plan,
-        complete: &CompletePlan,
+        omitted_moves: usize,
         options: &RebalanceOptions,
     ) -> Option<Shortfall> {
-        let omitted_moves = complete.moves - plan.moves();
         // Without holds, a complete plan leaves no problems.
         if omitted_moves == 0 && !self.may_miss_bands {
             return None;
         }
 
         let after = self.mapping.apply(plan).expect("the plan is for this mapping");
-        let report = after.check_under(&self.topology, self.rules, options.tolerance);
-        if report.is_clean() {
+        let report = after.check_under(&self.topology, self.bounds.rules, options.tolerance);
+        if report.is_clean() && self.lack_of_room.is_none() {
             return None;
         }
 
+        let without_room = self.lack_of_room.as_ref().map_or_default(|lack| lack.bases.clone());
+        let mut held_bases = options.hold_bases.clone();
+        held_bases.retain(|base| without_room.binary_search(base).is_err());
         Some(Shortfall {
             report,
             held: options.hold.clone(),
-            held_bases: options.hold_bases.clone(),
+            held_bases,
+            without_room,
+            max_load: self.lack_of_room.as_ref().map(|lack| lack.max_load),
             moves: omitted_moves,
         })
     }

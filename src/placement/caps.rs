@@ -2,11 +2,14 @@
 //!
 //! Most rules give all domains of a level the same cap. Those of named domains differ, and so do
 //! even caps, which follow from the shares. A share keeps all other caps, so an even cap is never
-//! above them.
+//! above them. Under loosened default caps, some domains keep their bare cap, and others get a
+//! [floor](super::floors).
 
-use std::ops::Range;
-
+use super::floors::{Floor, Floors};
+use super::held::Held;
+use super::in_force::RulesInForce;
 use super::share::Shares;
+use super::tile::Tile;
 use crate::cluster::{CapRule, Level, Ratio, Rules, Topology};
 
 /// The cap of a domain in which a base may have any number of replicas.
@@ -38,13 +41,6 @@ pub(crate) struct RuleCaps {
     pub(crate) most: Vec<u16>,
 }
 
-/// The places of a domain, and its cap. A list of tiles covers all places in order.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Tile {
-    pub(crate) places: Range<usize>,
-    pub(crate) most: u16,
-}
-
 impl RuleCaps {
     /// The domains of the level, with their caps.
     pub(crate) fn tiles(&self, topology: &Topology) -> impl Iterator<Item = Tile> {
@@ -58,6 +54,10 @@ pub(crate) struct DomainCaps {
     /// The caps of each rule, coarsest levels first. A base that breaks one rule can still keep
     /// another: two replicas on the same site can be on different hosts.
     pub(crate) by_rule: Vec<RuleCaps>,
+    /// The bare caps of the domains that keep them, coarsest levels first. A base without room may exceed
+    /// these, and miss the floors.
+    pub(crate) bare: Vec<RuleCaps>,
+    pub(crate) floors: Floors,
     /// The smallest cap of each domain, by level, if it *binds*. A cap binds if it is less than the
     /// number of replicas, and less than the caps of the coarser domains. Each service is in
     /// exactly one domain with the binding cap 1, which is its *exclusive* domain.
@@ -77,7 +77,52 @@ impl DomainCaps {
             }
         }
         let binding = binding_caps(topology, rules, &by_rule);
-        Self { by_rule, binding }
+        Self { by_rule, bare: Vec::new(), floors: Floors::default(), binding }
+    }
+
+    /// Adds the bare caps and the floors that the shares call for.
+    pub(super) fn keeping_bare_caps(
+        mut self,
+        held: &Held<'_>,
+        rules: RulesInForce,
+        shares: &Shares,
+    ) -> Self {
+        let topology = held.topology;
+        let mut floors = Vec::new();
+        for (level, cap) in Level::ALL.into_iter().zip(rules.bare_caps()) {
+            let Some(cap) = cap else { continue };
+            let full = Ratio::whole(shares.bases * u64::from(cap));
+            let shares = shares.domains_with_absent(level);
+            let most: Vec<_> =
+                shares.iter().map(|&share| if share > full { NO_CAP } else { cap }).collect();
+            // If no domain is above its bare cap, the caps alone leave no excess.
+            if most.contains(&NO_CAP) {
+                for (index, domain) in topology.domains(level).iter().enumerate() {
+                    if shares[index] >= full && held.has_free_service(domain) {
+                        floors.push(Floor {
+                            level,
+                            domain: index,
+                            places: domain.members(),
+                            least: cap,
+                        });
+                    }
+                }
+            }
+            self.bare.push(RuleCaps { rule: CapRule::AtMost, level, most });
+        }
+        floors.reverse();
+        self.floors = Floors::new(floors, rules.replicas());
+        self.binding =
+            binding_caps(topology, rules.to_rules(), &[&self.by_rule[..], &self.bare].concat());
+        self
+    }
+
+    /// The same floors with the even caps, which are never above the bare caps that domains keep.
+    pub(crate) fn even(&self, topology: &Topology, rules: Rules, shares: &Shares) -> Self {
+        Self {
+            floors: self.floors.clone(),
+            ..Self::new(topology, rules.spread(true), Some(shares))
+        }
     }
 
     /// The cap of a domain, if it binds.

@@ -16,28 +16,29 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::room::Room;
 use crate::cluster::{Digits, Level, Rules, ServiceIndex, Topology};
 
-/// Gives each level without a stated cap its default, and its bare cap if that is tighter.
+/// Gives each level without a stated cap its default. Returns the bare caps too, if there are limits.
 pub(super) fn default_caps(
     rules: Rules,
     topology: &Topology,
     digits: Digits,
     fixed: &Fixed,
-) -> Rules {
+) -> (Rules, [Option<u16>; 4]) {
     let rules = rules.with_following_caps(topology);
     if !rules.has_default_caps() {
-        return rules;
+        return (rules, [None; 4]);
     }
     let bases = digits.count() as u64;
     let listed = (bases * u64::from(rules.replicas())).saturating_sub(fixed.unlisted);
     let space = Space::new(topology, bases, |service| fixed.room(topology, service, bases));
-    let within_limits =
-        rules.tightest(|rules| space.room(rules) >= listed && fixed.leaves_room(topology, rules));
+    let needs = fixed.room_of_rows(topology, rules.without_default_caps());
+    let fits = |rules| space.room(rules) >= listed && fixed.room_of_rows(topology, rules) == needs;
+    let within_limits = rules.tightest(fits);
     if fixed.loads.is_empty() && fixed.rows.is_empty() && !topology.has_max_loads() {
-        return within_limits;
+        return (within_limits, [None; 4]);
     }
     let space = Space::new(topology, bases, |service| fixed.bare_room(topology, service, bases));
     let bare = rules.tightest(|rules| space.room(rules) >= listed);
-    within_limits.with_bare_caps(Level::ALL.map(|level| bare.get_at_most(level)))
+    (within_limits, Level::ALL.map(|level| bare.get_at_most(level)))
 }
 
 impl Rules {
@@ -47,7 +48,7 @@ impl Rules {
 
     /// A level that has the same domains as the level above it takes a cap that is stated there.
     /// Its own default would undo a looser one.
-    fn with_following_caps(mut self, topology: &Topology) -> Self {
+    pub(crate) fn with_following_caps(mut self, topology: &Topology) -> Self {
         for (above, level) in [(Level::Site, Level::Rack), (Level::Rack, Level::Host)] {
             let divides_nothing = topology.domains(level).len() == topology.domains(above).len();
             if divides_nothing
@@ -61,7 +62,7 @@ impl Rules {
     }
 
     /// Gives the levels without a stated cap theirs, by the two steps at the top of this file.
-    fn tightest(self, fits: impl Fn(Self) -> bool) -> Self {
+    pub(super) fn tightest(self, fits: impl Fn(Self) -> bool) -> Self {
         let open =
             Self::CAPPED_LEVELS.into_iter().filter(|&level| self.get_at_most(level).is_none());
         let spare = self.replicas() - self.quorum();
@@ -100,8 +101,8 @@ pub(crate) struct Fixed {
     pub(crate) loads: BTreeMap<ServiceIndex, u64>,
     /// The number of replicas that stay on names which the topology lacks.
     pub(crate) unlisted: u64,
-    /// The fixed replicas of each base that needs room by itself: a decommission can't move other
-    /// replicas to make some. `None` is a name that the topology lacks.
+    /// The fixed replicas of each base that needs room by itself: one that a decommission frees, or one
+    /// with a replica that is down. `None` is a name that the topology lacks.
     pub(crate) rows: BTreeSet<Vec<Option<ServiceIndex>>>,
 }
 
@@ -123,10 +124,10 @@ impl Fixed {
         if self.room(topology, index, bases) > 0 { bases } else { 0 }
     }
 
-    /// Whether the free services have room for the other replicas of each row.
-    fn leaves_room(&self, topology: &Topology, rules: Rules) -> bool {
+    /// The number of replicas that the rows can have together, if the free services complete them.
+    fn room_of_rows(&self, topology: &Topology, rules: Rules) -> u64 {
         if self.rows.is_empty() {
-            return true;
+            return 0;
         }
         let services: Vec<_> = self.loads.keys().copied().collect();
         let room = Room::new(&topology.drained(&services), rules);
@@ -140,16 +141,16 @@ impl Fixed {
                 room.of(level, domain) + near < topology.caps(rules, level)(domain).into()
             })
         };
-        let lacking = u64::from(rules.replicas()).saturating_sub(room.total());
-        self.rows.iter().all(|row| {
+        let of_row = |row: &Vec<Option<ServiceIndex>>| {
             let mut counted = Vec::new();
             for &replica in row {
                 if replica.is_none_or(|service| adds_room(service, &counted)) {
                     counted.push(replica);
                 }
             }
-            counted.len() as u64 >= lacking
-        })
+            (counted.len() as u64 + room.total()).min(rules.replicas().into())
+        };
+        self.rows.iter().map(of_row).sum()
     }
 }
 

@@ -12,8 +12,8 @@ use super::in_force::RulesInForce;
 use super::preferred_caps::Supply;
 use super::room::Room;
 use super::share::{HeldShares, ShareKind, Shares, sum_by_domain};
-use crate::cluster::{Level, Ratio, Rules, Service, ServiceIndex, Topology};
-use crate::mapping::PrefixMapping;
+use crate::cluster::{Base, Domain, Level, Ratio, Rules, Service, ServiceIndex, Topology};
+use crate::mapping::{PrefixMapping, distinct};
 
 /// The held services of a cluster, and the loads of a mapping.
 #[derive(Debug)]
@@ -91,11 +91,71 @@ impl<'a> Held<'a> {
         self.services.is_empty() && self.unknown == 0
     }
 
+    /// Whether a domain has an available service that isn't held.
+    pub(super) fn has_free_service(&self, domain: &Domain) -> bool {
+        let is_free = |&service: &ServiceIndex| {
+            self.topology.at(service).is_available() && !self.has(service)
+        };
+        self.topology.members(domain).iter().any(is_free)
+    }
+
+    fn has(&self, service: ServiceIndex) -> bool {
+        self.services.binary_search(&service).is_ok()
+    }
+
     /// [`Rules::in_force`], if these services count with their loads.
     pub(crate) fn rules_in_force(&self, rules: Rules) -> RulesInForce {
-        let loads = self.services.iter().map(|&service| (service, self.load(service))).collect();
-        let fixed = Fixed { loads, unlisted: self.unknown, ..Fixed::default() };
+        RulesInForce::new(rules, self.topology, self.mapping.digits(), &self.fixed())
+    }
+
+    /// The same for a rebalance, whose caps leave room for each replica that is down. It holds the `names`
+    /// of these services, and some bases.
+    pub(crate) fn rules_of_rebalance(
+        &self,
+        rules: Rules,
+        names: &[String],
+        held_bases: &[Base],
+    ) -> RulesInForce {
+        let mut fixed = self.fixed();
+        // Without holds, one base has room if all bases together have.
+        if !self.is_empty() && rules.has_default_caps() {
+            fixed.rows = self.rows_to_repair(names, held_bases);
+        }
         RulesInForce::new(rules, self.topology, self.mapping.digits(), &fixed)
+    }
+
+    fn fixed(&self) -> Fixed {
+        let loads = self.services.iter().map(|&service| (service, self.load(service))).collect();
+        Fixed { loads, unlisted: self.unknown, ..Fixed::default() }
+    }
+
+    /// The held replicas of each base in which a rebalance replaces a replica that is down or unknown.
+    fn rows_to_repair(
+        &self,
+        names: &[String],
+        held_bases: &[Base],
+    ) -> BTreeSet<Vec<Option<ServiceIndex>>> {
+        let topology = self.topology;
+        let (mapping, places) = self.mapping.located(topology);
+        let services: Vec<_> = places.iter().map(|&place| topology.index_at(place)).collect();
+        let is_held = |(name, service): (&str, &Option<ServiceIndex>)| match service {
+            Some(service) => self.has(*service),
+            None => names.iter().any(|held| held == name),
+        };
+        let is_held: Vec<_> = mapping.names().zip(&services).map(is_held).collect();
+        let is_up = topology.are_up(&places);
+        let is_lost: Vec<_> = is_up.iter().zip(&is_held).map(|(up, held)| !up && !held).collect();
+        if !is_lost.contains(&true) {
+            return BTreeSet::new();
+        }
+
+        let frozen: BTreeSet<_> = held_bases.iter().map(|base| base.index()).collect();
+        let held_replicas = |base| {
+            let held = distinct(mapping.row(base)).filter(|name| is_held[name.index()]);
+            held.map(|name| services[name.index()]).collect()
+        };
+        let short = mapping.name_loads(is_lost.into_iter()).marked;
+        short.into_iter().filter(|base| !frozen.contains(base)).map(held_replicas).collect()
     }
 
     /// Whether the loads of all services and domains are in their bands.

@@ -5,7 +5,8 @@ use std::fmt;
 use serde::Serialize;
 
 use super::default_caps::{Fixed, default_caps};
-use crate::cluster::{Digits, Level, Rules, Topology};
+use crate::cluster::{AtMost, Digits, Level, Rules, RulesObject, Topology};
+use crate::util::padded;
 
 /// The rules that an operation applies to a cluster. Each level has its stated cap, or else its
 /// *default cap*.
@@ -17,12 +18,13 @@ use crate::cluster::{Digits, Level, Rules, Topology};
 /// gets 3, which means none. A level that divides no domain follows a cap that is stated above it.
 ///
 /// Maximum loads, holds and put locks can leave too little room under these [bare caps](Self::bare_cap).
-/// The [caps](Self::cap) are then looser, and the [shares](crate::reports::Shares) let only the
-/// replicas that lack room exceed the bare caps.
+/// The [caps](Self::cap) are then looser, but only the replicas that lack room exceed the bare caps: a
+/// domain whose [share](crate::reports::Shares) is within its bare cap keeps this cap. A domain whose share
+/// is above it has this cap as its *floor*, which every base has to reach there.
 ///
 /// [`Rules::in_force`] makes them, and [`Plan::rules`](crate::Plan::rules) and
 /// [`CheckReport::rules`](crate::CheckReport::rules) have them. They print and serialize as
-/// [`RulesInForce::to_rules`].
+/// [`RulesInForce::to_rules`], with the `bare_caps` that are tighter.
 ///
 /// # Examples
 ///
@@ -41,10 +43,14 @@ use crate::cluster::{Digits, Level, Rules, Topology};
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
-#[serde(into = "Rules")]
+#[serde(into = "RulesObject")]
 pub struct RulesInForce {
     /// They state the cap of each level.
     rules: Rules,
+    /// By level: the bare cap, if it is tighter.
+    bare_caps: [Option<u16>; 4],
+    /// Whether the bare caps bind as floors and caps of single domains. Otherwise only the shares keep them.
+    has_floors: bool,
 }
 
 impl Rules {
@@ -76,16 +82,65 @@ impl Rules {
 impl RulesInForce {
     /// The rules in force beside services that get no replicas.
     pub(crate) fn new(rules: Rules, topology: &Topology, digits: Digits, fixed: &Fixed) -> Self {
-        Self::stated(default_caps(rules, topology, digits, fixed))
+        let (rules, bare_caps) = default_caps(rules, topology, digits, fixed);
+        Self::stated(rules).with_bare_caps(bare_caps)
+    }
+
+    /// The tightest default caps that `fits` accepts, with the same bare caps. `given` are the rules from
+    /// which these are derived.
+    pub(crate) fn loosened(
+        self,
+        given: Rules,
+        topology: &Topology,
+        fits: impl Fn(Self) -> bool,
+    ) -> Self {
+        let bare_caps = Level::ALL.map(|level| Some(self.bare_cap(level)));
+        let in_force = |rules| Self::stated(rules).with_bare_caps(bare_caps);
+        in_force(given.with_following_caps(topology).tightest(|rules| fits(in_force(rules))))
     }
 
     /// Rules of which nothing is derived, such as those of a stored plan: a level without a cap has none.
     pub(crate) fn stated(rules: Rules) -> Self {
-        Self { rules: rules.without_default_caps() }
+        Self { rules: rules.without_default_caps(), bare_caps: [None; 4], has_floors: false }
     }
 
-    /// Rules that state these [caps](Self::cap), so that they stay the same on any cluster. They keep the
-    /// [bare caps](Self::bare_cap) too, until a cap or the number of replicas is set.
+    /// Sets the bare caps, as far as they are tighter than the caps. They bind as floors.
+    pub(crate) fn with_bare_caps(mut self, mut caps: [Option<u16>; 4]) -> Self {
+        for level in Level::ALL {
+            caps[level.index()].take_if(|cap| *cap >= self.rules.most_in(level));
+        }
+        self.bare_caps = caps;
+        self.has_floors = self.is_loosened();
+        self
+    }
+
+    /// The same rules, if only the shares keep the bare caps.
+    pub(crate) const fn without_floors(self) -> Self {
+        Self { has_floors: false, ..self }
+    }
+
+    pub(crate) const fn has_floors(self) -> bool {
+        self.has_floors
+    }
+
+    /// By level: the bare cap, if a limit has loosened it.
+    pub(crate) const fn bare_caps(self) -> [Option<u16>; 4] {
+        self.bare_caps
+    }
+
+    pub(crate) fn is_loosened(self) -> bool {
+        self.bare_caps != [None; 4]
+    }
+
+    /// The rules of a goal. A stated cap would have no bare one, so the loosened levels stay at their default.
+    pub(crate) fn for_goal(self) -> Rules {
+        let loosened =
+            Level::ALL.into_iter().filter(|level| self.bare_caps[level.index()].is_some());
+        loosened.fold(self.rules, Rules::default_cap)
+    }
+
+    /// Rules that state these [caps](Self::cap), so that they stay the same on any cluster. A stated cap
+    /// has no tighter [bare cap](Self::bare_cap).
     #[must_use]
     pub const fn to_rules(self) -> Rules {
         self.rules
@@ -97,7 +152,7 @@ impl RulesInForce {
         // A degradation moves to another level, so the cap of its old level has to stay.
         let level = self.rules.get_level();
         let rules = self.rules.cluster_level().with_cap(level, self.cap(level));
-        Self { rules: rules.with_bare_caps(self.rules.bare_caps()) }
+        Self { rules, ..self }
     }
 
     /// The wanted number of replicas.
@@ -118,7 +173,7 @@ impl RulesInForce {
     /// [cap](Self::cap).
     #[must_use]
     pub const fn bare_cap(self, level: Level) -> u16 {
-        match self.rules.bare_caps()[level.index()] {
+        match self.bare_caps[level.index()] {
             Some(cap) => cap,
             None => self.cap(level),
         }
@@ -126,12 +181,11 @@ impl RulesInForce {
 
     /// Rules that state the bare caps. `None` unless a limit has loosened one.
     pub(crate) fn bare(self) -> Option<Rules> {
-        let state = |rules: Rules, level: Level| match self.rules.bare_caps()[level.index()] {
+        let state = |rules: Rules, level: Level| match self.bare_caps[level.index()] {
             Some(cap) => rules.with_cap(level, cap),
             None => rules,
         };
-        let is_loosened = self.rules.bare_caps().iter().any(Option::is_some);
-        is_loosened.then(|| Level::ALL.into_iter().fold(self.rules, state))
+        self.is_loosened().then(|| Level::ALL.into_iter().fold(self.rules, state))
     }
 
     /// The coarsest level whose domains may have fewer replicas of a base than under `other` rules.
@@ -169,8 +223,17 @@ impl From<RulesInForce> for Rules {
     }
 }
 
+impl From<RulesInForce> for RulesObject {
+    fn from(in_force: RulesInForce) -> Self {
+        Self { bare_caps: in_force.bare_caps.into(), ..in_force.rules.into() }
+    }
+}
+
 impl fmt::Display for RulesInForce {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.rules.fmt(f)
+        if !self.is_loosened() {
+            return self.rules.fmt(f);
+        }
+        padded(f, format_args!("{}, bare_caps {}", self.rules, AtMost::from(self.bare_caps)))
     }
 }

@@ -2,15 +2,18 @@
 
 pub(crate) mod addition;
 mod band;
+mod bounds;
 mod caps;
 mod default_caps;
 mod filling;
+mod floors;
 mod held;
 mod in_force;
 mod preferred_caps;
 mod remedy;
 pub(crate) mod room;
 mod share;
+mod tile;
 mod traffic;
 
 pub use addition::Addition;
@@ -20,8 +23,11 @@ pub use remedy::Remedy;
 pub use room::{FullDomain, Unsatisfiable};
 pub use share::Shares;
 
-pub(crate) use caps::{DomainCaps, RuleCaps, Tile};
+pub(crate) use bounds::Bounds;
+pub(crate) use caps::{DomainCaps, RuleCaps};
 pub(crate) use default_caps::Fixed;
+pub(crate) use floors::{Floor, Floors, is_within};
 pub(crate) use held::Held;
 pub(crate) use share::ShareKind;
+pub(crate) use tile::Tile;
 pub(crate) use traffic::{Gains, crosses_sites};

@@ -44,7 +44,7 @@ impl Room {
     /// The room in which only the replicas that lack room exceed the bare caps. Sites come first, as
     /// for the default caps.
     pub(super) fn preferring_bare_caps(mut self, supply: Supply<'_>, rules: RulesInForce) -> Self {
-        for (level, cap) in Level::ALL.into_iter().zip(rules.to_rules().bare_caps()) {
+        for (level, cap) in Level::ALL.into_iter().zip(rules.bare_caps()) {
             let Some(cap) = cap else { continue };
             let caps = vec![cap; supply.topology.domains(level).len()];
             self = self.preferring(supply, level, &caps).room;

@@ -1,5 +1,5 @@
-//! What a plan knows about its topology beyond a list of services: weights, maximum loads, and caps
-//! of single domains. Its shares and its proof depend on them.
+//! What a plan knows about its topology beyond a list of services: weights, maximum loads, and the caps
+//! in force. Its shares and its proof depend on them.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -8,7 +8,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 
 use super::Plan;
 use crate::cluster::{Service, Topology};
-use crate::placement::{RulesInForce, ShareKind, Shares};
+use crate::placement::{Bounds, RulesInForce, ShareKind};
 use crate::util::{Brief, debug_struct};
 
 /// The settings of the topology that a plan was made for.
@@ -22,13 +22,15 @@ pub(crate) struct Settings {
     /// By the name of the domain.
     pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
     pub(super) shares: ShareKind,
+    /// `None` for a plan without a goal.
+    pub(super) rules: Option<RulesInForce>,
 }
 
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Settings {
             weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps),
-            shares,
+            shares, rules,
         }}
     }
 }
@@ -39,9 +41,10 @@ impl Settings {
         max_loads: BTreeMap::new(),
         caps: BTreeMap::new(),
         shares: ShareKind::Plain,
+        rules: None,
     };
 
-    pub(crate) fn of(topology: &Topology, shares: &Shares) -> Self {
+    pub(crate) fn of(topology: &Topology, bounds: &Bounds) -> Self {
         let has_weights = topology.has_weights();
         let weight_entry = |service: &Service| {
             let is_listed = has_weights && service.weight() > NonZeroU16::MIN;
@@ -55,7 +58,8 @@ impl Settings {
             weights: topology.services().iter().filter_map(weight_entry).collect(),
             max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
             caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
-            shares: shares.kind(),
+            shares: bounds.shares.kind(),
+            rules: Some(bounds.rules),
         }
     }
 
@@ -67,8 +71,8 @@ impl Settings {
 impl Plan {
     /// The rules that were in force for the plan. `None` for a plan without a [goal](Plan::goal).
     #[must_use]
-    pub fn rules(&self) -> Option<RulesInForce> {
-        Some(RulesInForce::stated(self.goal()?.rules()))
+    pub const fn rules(&self) -> Option<RulesInForce> {
+        self.settings.rules
     }
 
     /// Returns the topology on which to check the mapping after the plan.

@@ -14,7 +14,7 @@ const MAX_NAMED_SERVICES: usize = 3;
 /// The problems that a plan leaves because of its restrictions.
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
-/// `held_bases` and `moves`.
+/// `held_bases` and `moves`, and with `without_room` and `max_load` unless they are empty.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Shortfall {
@@ -26,6 +26,12 @@ pub struct Shortfall {
     pub held: Vec<String>,
     /// The held bases; ascending.
     pub held_bases: Vec<Base>,
+    /// The bases that stay as they are, since the maximum loads leave them no room; ascending.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub without_room: Vec<Base>,
+    /// If the maximum loads allow only a repair: the smallest maximum with which the plan does everything.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_load: Option<u64>,
     /// The number of moves of the complete plan, minus those of this plan. It is 0 without limits
     /// on moves.
     pub moves: usize,
@@ -34,7 +40,8 @@ pub struct Shortfall {
 impl fmt::Debug for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shortfall {
-            report, held: Brief(held), held_bases: Brief(held_bases), moves,
+            report, held: Brief(held), held_bases: Brief(held_bases),
+            without_room: Brief(without_room), max_load, moves,
         }}
     }
 }
@@ -50,6 +57,9 @@ impl Shortfall {
         }
         if !self.held_bases.is_empty() {
             reasons.push(format!("{} held", count_with_verb(self.held_bases.len(), "base")));
+        }
+        if let Some(needed) = self.max_load {
+            reasons.push(format!("the smallest maximum load that repairs all is {needed}"));
         }
         if self.moves > 0 {
             reasons.push(format!("at least {} needed", count_with_verb(self.moves, "more move")));

@@ -11,7 +11,7 @@
 use std::cmp::{Ordering, Reverse};
 
 use crate::cluster::{CapRule, Level, Service, Topology};
-use crate::placement::{DomainCaps, Shares, Tile};
+use crate::placement::{Bounds, DomainCaps, Floors, Tile};
 use crate::util::{Place, TaskIndex};
 
 /// A domain, as an interval of places with a cap.
@@ -47,6 +47,10 @@ impl CappedDomain {
     /// Its first place, and the one after its last.
     pub(crate) const fn interval(self) -> (Place, u16) {
         (self.first, self.end)
+    }
+
+    pub(crate) const fn tile(self) -> Tile {
+        Tile { places: self.first.index()..self.end as usize, most: self.cap }
     }
 
     /// The number of these places in the domain.
@@ -135,6 +139,10 @@ pub(crate) struct Caps {
     pub(crate) tiers: Vec<Tier>,
     /// The caps of every rule, finest domains first.
     pub(crate) by_rule: Vec<RuleTier>,
+    /// Whether the `tiers` have bare caps, which `by_rule` lacks.
+    pub(crate) has_bare_tiers: bool,
+    /// Like the bare caps, they bind only a base that has room for them.
+    pub(crate) floors: Floors,
     /// Whether each service may receive replicas.
     pub(crate) open_flags: Vec<bool>,
     /// Whether each service is up.
@@ -162,7 +170,8 @@ impl Caps {
         let site_tiles = site_domains.map(|site| Tile { places: site.members(), most: u16::MAX });
         let sites = Tier::new(site_tiles, num_places);
         let up = topology.by_place().map(Service::is_up).collect();
-        Self { tiers, by_rule, open_flags, up, sites }
+        let has_bare_tiers = !caps.bare.is_empty();
+        Self { tiers, by_rule, has_bare_tiers, floors: caps.floors.clone(), open_flags, up, sites }
     }
 
     /// Whether a service is up. False for an unknown service.
@@ -211,6 +220,10 @@ impl Caps {
         others: &(impl Iterator<Item = Place> + Clone),
         place: Place,
     ) -> bool {
+        if !self.floors.is_empty() {
+            let around = self.tiers.iter().filter_map(|tier| tier.around(place));
+            return self.floors.allow(others, place, around.map(CappedDomain::tile));
+        }
         self.tiers.iter().all(|tier| {
             tier.around(place).is_none_or(|domain| domain.count(others.clone()) < domain.cap.into())
         })
@@ -228,7 +241,18 @@ impl Caps {
                 return false;
             }
         }
-        true
+        self.keeps_floors(row, from, to)
+    }
+
+    /// Whether a row can still reach its floors with a replica at `to` in place of the one at `from`.
+    #[inline]
+    pub(crate) fn keeps_floors(&self, row: &[Place], from: Place, to: Place) -> bool {
+        self.floors.is_empty() || self.allows_without(row, from, to)
+    }
+
+    #[cold]
+    fn allows_without(&self, row: &[Place], from: Place, to: Place) -> bool {
+        self.allows(&row.iter().copied().filter(|&place| place.is_some() && place != from), to)
     }
 
     /// The domain that a replica of a row has to leave to make room at a place: the finest one that
@@ -264,7 +288,7 @@ impl Caps {
     }
 }
 
-/// The floors of the domains of one level. The *floor* of a domain is its share divided by the
+/// The even floors of the domains of one level. The *even floor* of a domain is its share divided by the
 /// number of bases, rounded down. A bootstrap gives every base at least this many replicas there.
 ///
 /// Even caps alone allow too much. If three sites have the shares 1.01, 1.01 and 0.98, two of them
@@ -272,21 +296,18 @@ impl Caps {
 /// many more. If the third site then grows, all these bases are crowded, and it has too few moves
 /// to repair them. So plans prefer the floors too ([`flow`](super::flow)).
 #[derive(Debug)]
-pub(crate) struct Floors {
+pub(crate) struct EvenFloors {
     /// The domains, with their floors in place of caps.
     pub(crate) domains: Tier,
     /// The domains with a floor above 0. There are at most as many as replicas.
     pub(crate) large: Vec<CappedDomain>,
 }
 
-impl Floors {
+impl EvenFloors {
     /// The floors of the levels at which they don't follow from the even caps.
-    pub(super) fn all(
-        topology: &Topology,
-        shares: &Shares,
-        bases: usize,
-        replicas: u16,
-    ) -> Vec<Self> {
+    pub(super) fn all(topology: &Topology, bounds: &Bounds, bases: usize) -> Vec<Self> {
+        let Bounds { rules, shares, caps } = bounds;
+        let replicas = rules.replicas();
         let bases = bases as u64;
         let mut levels = Vec::new();
         for level in [Level::Site, Level::Rack, Level::Host] {
@@ -298,7 +319,8 @@ impl Floors {
                 break;
             }
             let even_caps = domain_shares.iter().map(|share| share.ceil().div_ceil(bases));
-            if can_fall_below(&floors, even_caps, replicas) {
+            // The direct moves keep the floors of the rules only if there are even floors.
+            if !caps.floors.is_empty() || can_fall_below(&floors, even_caps, replicas) {
                 levels.push(Self::new(topology, level, &floors, replicas));
             }
         }

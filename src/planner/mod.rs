@@ -2,7 +2,8 @@
 //! proof.
 //!
 //! 1. A [`Task`] is the input of a rebalance or a decommission: a mapping and a topology with
-//!    resolved names, the fair shares, and the role of each service and base.
+//!    resolved names, the floors, caps and bands, and the role of each service and base.
+//!    [`max_loads`] finds one whose replicas fit.
 //! 2. [`survey`] finds the state of each base.
 //! 3. [`flow`] solves the problem. It uses only integers.
 //! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base
@@ -28,7 +29,7 @@
 //! | site | for copies: a domain of the coarsest level that has several |
 //! | tier | domains that cover all places, each with a cap |
 //! | exclusive domain | the largest domain around a service that has the cap 1 |
-//! | even cap, floor | the share of a domain for one base, rounded up; rounded down |
+//! | even cap, even floor | the share of a domain for one base, rounded up; rounded down |
 //! | crowded base | exceeds an even cap |
 
 mod caps;
@@ -36,6 +37,7 @@ mod data;
 mod error;
 mod flow;
 mod load_nodes;
+mod max_loads;
 mod names;
 mod ordered;
 mod pairing;
@@ -56,7 +58,7 @@ pub(crate) use crate::proof::Role;
 pub(crate) use names::Selection;
 #[cfg(feature = "review")]
 pub(crate) use ordered::order;
-pub(crate) use solve::{CompletePlan, Solution, count_moves};
+pub(crate) use solve::{Solution, count_moves};
 pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
 #[cfg(feature = "review")]

@@ -46,7 +46,7 @@ impl Task<'_> {
     pub(crate) fn cluster(&self) -> Cluster<'_> {
         let by_name = self.ids.by_name.iter().map(|&id| id.into()).collect();
         let cluster = Cluster::new(&self.mapping, by_name, &self.topology, self.ids.len());
-        cluster.with_goal(&self.domain_caps, Some(&self.shares)).knowing(Known::Paired)
+        cluster.with_goal(&self.bounds.caps, Some(&self.bounds.shares)).knowing(Known::Paired)
     }
 
     /// Whether each replica is on an available service or leaves one that is up, and no change adds or
@@ -63,7 +63,7 @@ impl Task<'_> {
 
     fn plan_in(&self, cluster: &Cluster<'_>, changes: Changes, proof: Option<Proof>) -> Plan {
         let plan = self.in_waves(cluster, changes, Origin::Goal(Box::new(self.goal.clone())));
-        let plan = plan.with_settings(Settings::of(&self.topology, &self.shares));
+        let plan = plan.with_settings(Settings::of(&self.topology, &self.bounds));
         match proof {
             Some(proof) => plan.with_proof(proof),
             None => plan,

@@ -4,13 +4,16 @@
 //! the plan. In each domain of a waived rule, it may have as many replicas as before, even if that
 //! is more than the cap. The sets of services that it can have are still the independent sets of a
 //! laminar matroid. So the flow places its replicas like those of other bases. The
-//! [`survey`](super::survey) chooses the rules.
+//! [`survey`](super::survey) chooses the rules. A base with a waiver has no floors, and may exceed the
+//! bare caps, even if it waives no rule.
 
 use std::cmp::Reverse;
+use std::ops::Range;
 use std::rc::Rc;
 
 use super::caps::{CappedDomain, Caps, RuleTier, Tier};
 use crate::cluster::RuleSet;
+use crate::placement::{Tile, is_within};
 use crate::util::Place;
 
 /// Up to this number of intervals, a linear search is as fast as a binary one.
@@ -68,13 +71,14 @@ impl FullDomains {
     ) {
         self.intervals.clear();
         // If all caps are 1, each replica fills its domain, and nothing has to be counted.
-        if waiver.is_none() && caps.wider().is_empty() {
+        if waiver.is_none() && caps.wider().is_empty() && caps.floors.is_empty() {
             let exclusive = caps.exclusive();
             self.intervals.extend(held.map(|place| Interval::around(place, exclusive)));
         } else {
             self.set_held(held);
             match waiver {
-                None => self.fill_by_tiers(caps),
+                None if caps.floors.is_empty() => self.fill_by_tiers(caps),
+                None => self.fill_with_floors(caps),
                 Some(waiver) => self.fill_by_rules(caps, waiver),
             }
         }
@@ -159,6 +163,42 @@ impl FullDomains {
         for tier in caps.tiers.iter().rev() {
             self.add_full(tier, |place| tier.cap(place));
         }
+    }
+
+    /// The same with floors. In a domain that is full with its reserved replicas, only these have room.
+    #[inline(never)]
+    fn fill_with_floors(&mut self, caps: &Caps) {
+        let Self { intervals, held } = self;
+        let reserved = caps.floors.reserved(&held.iter().copied());
+        let mut close = |domain: Range<usize>, spares_reserved: bool| {
+            let is_spared = |open: &&Range<usize>| spares_reserved && is_within(open, &domain);
+            let mut first = domain.start;
+            while first < domain.end {
+                let ahead = reserved.domains().filter(is_spared).filter(|open| open.end > first);
+                let open =
+                    ahead.min_by_key(|open| open.start).cloned().unwrap_or(domain.end..domain.end);
+                if first < open.start {
+                    let end = u16::try_from(open.start).expect("at most 65,535 places");
+                    intervals.push(Interval { first: Place::new(first), end });
+                }
+                first = open.end;
+            }
+        };
+
+        if !reserved.leaves_a_replica(held.len()) {
+            close(0..caps.places(), true);
+        }
+        let lacking = reserved.domains().map(|domain| Place::new(domain.start));
+        for place in held.iter().copied().chain(lacking) {
+            for domain in caps.tiers.iter().filter_map(|tier| tier.around(place)) {
+                let Tile { places, most } = domain.tile();
+                let taken = domain.count_in(held) + reserved.within(&places);
+                if taken >= most.into() {
+                    close(places, taken == usize::from(most));
+                }
+            }
+        }
+        self.remove_inner();
     }
 
     /// Adds the full domains of a base that waives some rules. A waived cap implies no finer cap,

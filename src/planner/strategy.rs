@@ -140,7 +140,7 @@ impl<'a> Replacement<'a> {
     pub(crate) fn new(task: &'a Task<'a>, survey: Survey<'a>) -> Self {
         let mut places: Vec<Place> = task.caps.open().collect();
         places.sort_by_key(|&place| task.name(place.into()));
-        let bands = task.shares.service_bands().collect();
+        let bands = task.bounds.shares.service_bands().collect();
         Self { task, survey, bands, places }
     }
 

@@ -34,8 +34,8 @@ impl<'a> Tally<'a> {
         let mut tally = Self {
             task,
             rows: Vec::with_capacity(task.mapping.num_bases()),
-            services: Loads::new(task.shares.service_bands()),
-            domains: Level::ALL.map(|level| Loads::new(task.shares.domain_bands(level))),
+            services: Loads::new(task.bounds.shares.service_bands()),
+            domains: Level::ALL.map(|level| Loads::new(task.bounds.shares.domain_bands(level))),
             moves: 0,
             invalid: 0,
         };

@@ -1,18 +1,18 @@
-//! The common input of a rebalance and a decommission: resolved names, fair shares, and the role of
+//! The common input of a rebalance and a decommission: resolved names, bounds, and the role of
 //! each service and base.
 
 use std::borrow::Cow;
 use std::mem;
 
-use super::caps::{Caps, Floors};
+use super::caps::{Caps, EvenFloors};
 use super::error::RebalanceError;
 use super::names::TaskIndices;
 use super::roles::{NamedServices, Roles, sparing_dead_bases};
 use super::survey::Survey;
-use crate::cluster::{Level, ServiceIndex, Topology};
+use crate::cluster::{Base, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, distinct};
 use crate::options::{DeadBases, MissingBases};
-use crate::placement::{DomainCaps, RulesInForce, Shares, Unsatisfiable};
+use crate::placement::{Bounds, DomainCaps, RulesInForce};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Place, PlanIndex, TaskIndex};
 
@@ -28,23 +28,21 @@ pub(crate) struct Task<'a> {
     /// The topology, with drained services unavailable.
     pub(crate) topology: Cow<'a, Topology>,
     /// The goal. Each name in it is an address, or a name that only the mapping has. Names and
-    /// bases ascend, without repeats. Its rules state the caps in force.
+    /// bases ascend, without repeats.
     pub(crate) goal: Goal,
-    pub(crate) rules: RulesInForce,
+    pub(crate) bounds: Bounds,
     /// What the caller has decided. The goal doesn't say it, but holds the dead bases that are left.
     pub(super) dead: DeadBases,
     pub(super) missing: MissingBases,
-    pub(crate) shares: Shares,
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
+    /// The caps and the floors of the bounds, by place.
     pub(crate) caps: Caps,
-    /// The same caps by level.
-    pub(super) domain_caps: DomainCaps,
     /// The caps of the bare cluster, within those of the rules. `None` unless a limit has loosened them.
     pub(super) bare: Option<Caps>,
-    /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
+    /// The even caps, which plans prefer to keep; in a decommission, at most the bare caps. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
-    pub(super) floors: Vec<Floors>,
+    pub(super) floors: Vec<EvenFloors>,
     /// The number of the host of each place. Empty if there are no floors.
     pub(super) hosts: Vec<u16>,
     /// Whether each base keeps a replica that is down. Empty if none does, and in a decommission,
@@ -53,38 +51,27 @@ pub(crate) struct Task<'a> {
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) may_miss_bands: bool,
+    /// `None` unless the goal is only the part of a repair that fits under the maximum loads.
+    pub(crate) lack_of_room: Option<LackOfRoom>,
+}
+
+/// What maximum loads keep a repair from doing.
+#[derive(Debug)]
+pub(crate) struct LackOfRoom {
+    /// The bases that stay as they are, ascending.
+    pub(crate) bases: Vec<Base>,
+    /// The smallest maximum load that allows the whole goal.
+    pub(crate) max_load: u64,
 }
 
 impl<'a> Task<'a> {
-    /// Resolves the names of a goal, and prepares its task.
-    pub(crate) fn new(
-        mapping: &'a PrefixMapping,
-        topology: &'a Topology,
-        goal: Goal,
-    ) -> Result<Self, RebalanceError> {
-        if !topology.has_max_loads() {
-            return Self::prepare(mapping, topology, goal);
-        }
-        // Both failures need the smallest maximum load that works, which is computed below.
-        let mut proof = match Self::prepare(mapping, topology, goal.clone()) {
-            Ok(task) if task.fits_max_loads() => return Ok(task),
-            Ok(task) => Unsatisfiable::overloaded(&task.topology, goal.rules(), 0),
-            // The maximum load in this error ignores fixed replicas, so it may be too low.
-            Err(RebalanceError::Unsatisfiable(proof)) if proof.max_load.is_some() => proof,
-            Err(error) => return Err(error),
-        };
-        let fits = |raised: &Topology| {
-            Task::prepare(mapping, raised, goal.clone()).is_ok_and(|task| task.fits_max_loads())
-        };
-        proof.max_load = Some(topology.smallest_max_load(mapping.num_bases(), fits));
-        Err(RebalanceError::Unsatisfiable(proof))
-    }
-
-    /// Like [`Task::new`], but fixed replicas may leave the others no room under the maximum loads.
-    fn prepare(
+    /// The task under some rules, or else under the default ones of its goal. Fixed replicas may leave
+    /// the others no room under the maximum loads.
+    pub(super) fn under(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
         mut goal: Goal,
+        rules: Option<RulesInForce>,
     ) -> Result<Self, RebalanceError> {
         let (mapping, places) = mapping.located(topology);
         let (dead, missing) = match &mut goal {
@@ -105,50 +92,63 @@ impl<'a> Task<'a> {
             named.held.add_services(topology.put_locked());
         }
         let goal = named.resolve(goal, &mapping, &topology);
-        let in_force = goal.rules_in_force((&mapping, &places), &topology);
-        let goal = goal.stating(in_force);
-        let shares = goal.shares(&mapping, &topology, in_force, None);
-        let shares = shares.map_err(RebalanceError::Unsatisfiable)?;
+        let rules = rules.unwrap_or_else(|| goal.rules_in_force((&mapping, &places), &topology));
+        let goal = goal.with_rules(rules.for_goal());
+        let bounds = goal.bounds(&mapping, &topology, rules, None);
+        let bounds = bounds.map_err(RebalanceError::Unsatisfiable)?;
 
         let digits = mapping.digits();
         let replicas = goal.rules().replicas();
         let ids = TaskIndices::new(&places, topology.services().len())
             .map_err(|count| RebalanceError::TooManyNames { count })?;
-        let roles = named.roles(&mapping, &topology, &ids, &goal)?;
+        let by_role = named.roles(&mapping, &topology, &ids, &goal)?;
 
         let open_flags = named.open_flags(&topology);
-        let caps_for = |rules| {
-            let domain_caps = DomainCaps::new(&topology, rules, Some(&shares));
-            Caps::new(&topology, &domain_caps, open_flags.clone())
-        };
-        let domain_caps = DomainCaps::new(&topology, goal.rules(), Some(&shares));
-        let caps = Caps::new(&topology, &domain_caps, open_flags.clone());
-        let spread_caps = caps_for(goal.rules().spread(true));
+        let by_place = |caps: &DomainCaps| Caps::new(&topology, caps, open_flags.clone());
+        let caps = by_place(&bounds.caps);
+        // A decommission can miss the bands, so that the loads don't decide on its excess.
+        let preferred =
+            rules.bare().filter(|_| by_role.is_decommission).unwrap_or(rules.to_rules());
+        let spread_caps = by_place(&bounds.caps.even(&topology, preferred, &bounds.shares));
         let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
-        let bare = in_force.bare().map(caps_for);
-        let floors = Floors::all(&topology, &shares, digits.count(), replicas);
+        let bare = rules
+            .bare()
+            .map(|bare| by_place(&DomainCaps::new(&topology, bare, Some(&bounds.shares))));
+        let floors = EvenFloors::all(&topology, &bounds, digits.count());
         Ok(Self {
             may_miss_bands: goal.may_miss_bands(),
             hosts: if floors.is_empty() { Vec::new() } else { host_numbers(&topology) },
-            waiting: waiting_bases(&mapping, &ids, &roles, &caps),
+            waiting: waiting_bases(&mapping, &ids, &by_role, &caps),
+            lack_of_room: None,
             floors,
             goal,
-            rules: in_force,
+            bounds,
             dead,
             missing,
             mapping,
             places,
             aliases,
             topology,
-            shares,
             ids,
-            roles,
+            roles: by_role,
             caps,
-            domain_caps,
             bare,
             even,
             replicas,
         })
+    }
+
+    /// The rules that would be in force for the goal, if it were given these.
+    pub(super) fn default_rules(&self, given: Rules) -> RulesInForce {
+        self.goal
+            .clone()
+            .with_rules(given)
+            .rules_in_force((&self.mapping, &self.places), &self.topology)
+    }
+
+    /// Whether replicas have to leave a service that is down or unknown.
+    pub(super) fn replaces_down(&self) -> bool {
+        self.ids.by_name.iter().any(|&id| !self.caps.is_up(id) && !self.roles.stays(id))
     }
 
     /// The state of each base before the plan.
@@ -168,7 +168,7 @@ impl<'a> Task<'a> {
     /// The requirements of the goal, for the proof.
     pub(crate) fn terms(&self) -> Terms<'_> {
         let located = (&*self.mapping, self.places.clone());
-        let terms = Terms::new(located, &self.topology, &self.shares, &self.goal);
+        let terms = Terms::new(located, &self.topology, &self.bounds, &self.goal);
         terms.expect("the goal's names are resolved")
     }
 

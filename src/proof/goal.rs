@@ -46,6 +46,7 @@ pub enum Goal {
 
 impl Goal {
     /// The rules. In the goal of a plan, they state the caps that were [in force](crate::Plan::rules).
+    /// A level whose [bare cap](crate::RulesInForce::bare_cap) was tighter keeps its default.
     #[must_use]
     pub const fn rules(&self) -> Rules {
         match self {

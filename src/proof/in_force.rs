@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::goal::Goal;
-use crate::cluster::{ServiceIndex, Topology};
+use crate::cluster::{Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
 use crate::options::{DecommissionOptions, RebalanceOptions};
 use crate::placement::{Fixed, Held, RulesInForce};
@@ -11,7 +11,7 @@ use crate::util::Place;
 
 impl PrefixMapping {
     /// The rules that are in force for a rebalance with these options. Drained services don't count,
-    /// and held and put-locked ones count with their loads.
+    /// and held and put-locked ones count with their loads. The caps leave room for each replica that is down.
     ///
     /// # Examples
     ///
@@ -31,7 +31,11 @@ impl PrefixMapping {
     pub fn rules_in_force(&self, topology: &Topology, options: &RebalanceOptions) -> RulesInForce {
         let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
         let topology = topology.drained(&drained);
-        Held::new(self, &topology, &options.hold, &[]).rules_in_force(options.rules)
+        Held::new(self, &topology, &options.hold, &[]).rules_of_rebalance(
+            options.rules,
+            &options.hold,
+            &options.hold_bases,
+        )
     }
 }
 
@@ -47,9 +51,8 @@ impl Goal {
             return self.rules().in_force(topology, mapping.digits());
         }
         match self {
-            Self::Rebalance(options) => {
-                Held::new(mapping, topology, &options.hold, &[]).rules_in_force(options.rules)
-            }
+            Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[])
+                .rules_of_rebalance(options.rules, &options.hold, &options.hold_bases),
             Self::Decommission { services, options } => {
                 let drained = Names::new(topology, self.drained_names());
                 let leaving = Names::new(topology, services);
@@ -60,11 +63,10 @@ impl Goal {
         }
     }
 
-    /// The same goal with rules that state the caps in force.
-    pub(crate) const fn stating(mut self, rules: RulesInForce) -> Self {
+    pub(crate) const fn with_rules(mut self, rules: Rules) -> Self {
         match &mut self {
-            Self::Rebalance(options) => options.rules = rules.to_rules(),
-            Self::Decommission { options, .. } => options.rules = rules.to_rules(),
+            Self::Rebalance(options) => options.rules = rules,
+            Self::Decommission { options, .. } => options.rules = rules,
         }
         self
     }

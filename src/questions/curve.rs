@@ -88,7 +88,7 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Curve, RebalanceError> {
-        let task = Task::new(self, topology, Goal::Rebalance(options.clone()))?;
+        let task = Task::repairing(self, topology, Goal::Rebalance(options.clone()))?;
         let changes = task.solve(task.survey()).changes;
         let mut tally = Tally::new(&task);
         let mut points = vec![CurvePoint::of(&tally)];

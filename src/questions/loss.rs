@@ -192,7 +192,7 @@ impl Loss {
 
     /// The plan with which the other services take over: a rebalance without the lost services.
     ///
-    /// `None` if the loss is temporary, or if the other services can't satisfy the rules.
+    /// `None` if the loss is temporary, or if there is no [plan](PrefixMapping::rebalance) for the other services.
     #[must_use]
     pub fn plan(&self) -> Option<&Plan> {
         self.takeover.as_ref().map(|outlook| &outlook.plan)
@@ -287,7 +287,9 @@ impl PrefixMapping {
         let check_options = CheckOptions::new(rules).tolerance(tolerance);
         let meanwhile = mapping.check(&degraded, &check_options);
 
-        let takeover = if is_temporary || meanwhile.unsatisfiable().is_some() {
+        // Maximum loads that are too small still allow a part of the repair.
+        let is_hopeless = meanwhile.unsatisfiable().is_some_and(|proof| proof.max_load.is_none());
+        let takeover = if is_temporary || is_hopeless {
             None
         } else {
             let held_bases = options.hold_bases.iter().copied().chain(mapping.missing_bases());
@@ -295,9 +297,14 @@ impl PrefixMapping {
                 .tolerance(tolerance)
                 .hold_bases(held_bases)
                 .dead(DeadBases::Leave);
-            let plan = mapping.rebalance(&degraded, &repair)?;
-            let after = mapping.apply(&plan).expect("the plan is for this mapping");
-            Some(Outlook::new(plan, &after, &degraded, &repair))
+            let outlook = |plan| {
+                let after = mapping.apply(&plan).expect("the plan is for this mapping");
+                Outlook::new(plan, &after, &degraded, &repair)
+            };
+            match mapping.rebalance(&degraded, &repair) {
+                Err(_) if meanwhile.unsatisfiable().is_some() => None,
+                plan => Some(outlook(plan?)),
+            }
         };
 
         Ok(Loss {

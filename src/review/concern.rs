@@ -5,22 +5,22 @@ use serde::{Serialize, Serializer};
 /// A kind of [`Drawback`](super::Drawback). The worst sorts first. Serializes as its
 /// [name](Concern::name).
 ///
-/// Each kind says whether it can stop [`Review::next_step`](super::Review::next_step). One that stops *a step*
-/// leaves the [repair](super::Review::repair) of replicas that are down. One that stops *every step* doesn't.
+/// Each kind says whether it can stop [`Review::next_step`](super::Review::next_step). The step is then
+/// the [repair](super::Review::repair) of replicas that are down.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Concern {
     /// Dead bases start empty, without their data.
     ///
-    /// **Stops every step.**
+    /// **Stops a step.**
     EmptyStart,
     /// Bases that the mapping lacks start empty.
     ///
-    /// **Stops every step.**
+    /// **Stops a step.**
     NewBases,
     /// Bases are restored from replicas that may lack the latest writes.
     ///
-    /// **Stops every step.**
+    /// **Stops a step.**
     LastCopies,
     /// A loss destroys bases after the plan, and none before. If the loss of another domain of its level did,
     /// this is a warning as for [`Concern::LargerDataLoss`].
@@ -54,13 +54,17 @@ pub enum Concern {
     ///
     /// **Stops a step.**
     WithoutQuorum,
+    /// Replicas are down, and the maximum loads leave room only for their repair, or for a part of it.
+    ///
+    /// Never stops a step, but is an [objection](super::Review::objection).
+    NoRoom,
     /// Bases are missing after the plan.
     ///
     /// **Stops a step.**
     Missing,
     /// Another plan is running or was interrupted, or the mapping looks like it.
     ///
-    /// **Stops every step.**
+    /// **Stops a step.** A run that is under way stops the repair too.
     Running,
     /// The plan removes replicas.
     ///
@@ -173,6 +177,7 @@ impl Concern {
             Self::LargerLoss => "larger_loss",
             Self::Waiting => "waiting",
             Self::WithoutQuorum => "without_quorum",
+            Self::NoRoom => "no_room",
             Self::Missing => "missing",
             Self::Running => "running",
             Self::Removals => "removals",

@@ -77,7 +77,8 @@ impl Case<'_> {
         let is_restricted = self.wish.moves_nothing_else()
             || self.is_limited()
             || self.has_holds()
-            || !review.immovable.is_empty();
+            || !review.immovable.is_empty()
+            || review.find(Concern::NoRoom).is_some();
         if self.wish.is_check() || !is_restricted {
             return Verdict::NotOk;
         }

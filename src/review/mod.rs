@@ -169,7 +169,8 @@ impl Review {
     /// hold or a put lock, even an empty plan does.
     ///
     /// If an [objection](Self::objection) blocks a rebalance while replicas are down, the step is the
-    /// [repair](Self::repair). It also is if the repair replaces more of them. So apply the step to get the next mapping, and don't take [`Review::after`].
+    /// [repair](Self::repair). So apply the step to get the next mapping, and don't take [`Review::after`].
+    /// Bases that need a person are left out, and delay no others. The objection names them.
     ///
     /// # Errors
     ///
@@ -190,13 +191,9 @@ impl Review {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn next_step(&self) -> Result<&Plan, Objection> {
-        match self.objection() {
-            None => {
-                let fuller = self.repair().filter(|repair| repair.replaces_more);
-                Ok(fuller.map_or(&self.plan, |repair| &repair.plan))
-            }
-            Some(objection) => self.repair().map(|repair| &repair.plan).ok_or(objection),
-        }
+        // Unlike the repair, this plan can move other replicas to make room.
+        self.step_despite(Some(Concern::NoRoom))
+            .or_else(|objection| self.repair().map(|repair| &repair.plan).ok_or(objection))
     }
 
     /// What keeps a controller from the plan of this review. Tell a person, even if there is a
@@ -206,24 +203,38 @@ impl Review {
     /// service is outside its band.
     #[must_use]
     pub fn objection(&self) -> Option<Objection> {
+        self.step_despite(None).err()
+    }
+
+    /// The plan, unless a controller has an objection of another kind than the `accepted` one.
+    fn step_despite(&self, accepted: Option<Concern>) -> Result<&Plan, Objection> {
         let is_progress =
             matches!(self.verdict, Verdict::Partly | Verdict::Done) && !self.plan.is_empty();
         let is_idle = self.plan.is_empty() && self.is_clean();
-        let step = self.plan_despite(|drawback| match drawback.concern {
+        self.plan_despite(|drawback| match drawback.concern {
             Concern::Unfinished => is_progress || is_idle,
             Concern::Lock => is_idle,
-            _ => false,
-        });
-        step.err()
+            concern => Some(concern) == accepted,
+        })
     }
 
     /// For a rebalance that isn't [approved](Self::approved_plan): the plan that only replaces the
     /// replicas that are down. It is empty if all of them are held, as during a reboot.
     ///
-    /// `None` if no replica is down, or if something [stops this plan](Self::is_repair) too.
+    /// `None` if it can't replace any replica. Only these stop it altogether: a [mistake](Self::mistakes), a run
+    /// that is under way, a cluster that doesn't exist yet, and a whole rack or site of several hosts that is down
+    /// and neither held nor drained. Dead bases are no mistake for a repair if their services are listed.
     #[must_use]
     pub fn repair(&self) -> Option<&Repair> {
-        self.repair.as_ref().filter(|_| self.mistakes.is_empty())
+        // A truncated list has dead bases too.
+        let is_listed = |name| self.topology.find(name).is_some();
+        let is_outage = |mistake: &Mistake| match mistake {
+            Mistake::DeadBases { bases } => {
+                bases.iter().all(|&base| self.after.services_of(base).all(is_listed))
+            }
+            _ => false,
+        };
+        self.repair.as_ref().filter(|_| self.mistakes.iter().all(is_outage))
     }
 
     /// Whether advice brings a plan nearer to its approval: it ends an objection, and adds only milder

@@ -11,7 +11,7 @@ use crate::mapping::PrefixMapping;
 use crate::operations::bootstrap::BootstrapOptions;
 use crate::operations::replace::same_restrictions;
 use crate::operations::{ReplaceError, ReplaceOptions};
-use crate::options::RebalanceOptions;
+use crate::options::{DecommissionOptions, RebalanceOptions};
 use crate::plan::{Plan, WithoutSteps};
 use crate::planner::RebalanceError;
 
@@ -123,12 +123,19 @@ impl Case<'_> {
         options: &RebalanceOptions,
     ) -> Result<Plan, ReplaceError> {
         self.reject_held_and_leaving()?;
+        Ok(self.mapping.decommission(
+            &self.topology,
+            services,
+            &self.decommission_options(options),
+        )?)
+    }
+
+    pub(super) fn decommission_options(&self, options: &RebalanceOptions) -> DecommissionOptions {
         let mut decommission = same_restrictions(options).drain(self.wish.emptied());
         decommission.strategy = self.wish.strategy;
         decommission.bases.clone_from(&self.wish.bases);
         let freed = self.mapping.digits().bases().filter(self.may_change());
-        let decommission = decommission.sparing(&options.hold_bases, freed);
-        Ok(self.mapping.decommission(&self.topology, services, &decommission)?)
+        decommission.sparing(&options.hold_bases, freed)
     }
 
     fn reject_held_and_leaving(&self) -> Result<(), RebalanceError> {

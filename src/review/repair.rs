@@ -1,14 +1,16 @@
 //! The plan that only replaces the replicas that are down.
 //!
 //! A further replica is never less safe than a missing one. So no objection to a rebalance delays this
-//! plan, and few warnings of its own do.
+//! plan. Nor does one base delay another: those that need a person are left out.
 
 use std::collections::BTreeSet;
+
+use itertools::Itertools;
 
 use super::case::Case;
 use super::{Concern, Review, Wish};
 use crate::check::ServiceLoad;
-use crate::cluster::{Domain, Level};
+use crate::cluster::{Base, Domain, Level};
 use crate::plan::Plan;
 use crate::plan::order::MoveLimits;
 
@@ -21,9 +23,9 @@ pub struct Repair {
     pub services: Vec<String>,
     /// Their decommission, or its first part within the limits on moves. A part has no [goal](Plan::goal).
     pub plan: Plan,
-    /// Whether the rebalance leaves more replicas down. Its caps hold for all bases together, so put locks
-    /// can leave one base without room.
-    pub(super) replaces_more: bool,
+    /// The bases on these services that need a person, ascending: they have no quorum or no room, or a run has
+    /// left them half changed.
+    pub left_out: Vec<Base>,
 }
 
 impl Review {
@@ -51,25 +53,20 @@ impl Case<'_> {
         self.wish.moves_nothing_else()
             && !plan.is_empty()
             && plan.changes().all(|change| change.from.is_some_and(|name| self.is_down(name)))
-            && !self.has_outage()
+            && self.outages().next().is_none()
     }
 
     fn is_down(&self, name: &str) -> bool {
         self.topology.find(name).is_none_or(|at| !self.topology.at(at).is_up())
     }
 
-    /// The number of replicas that a plan takes from services that are down.
-    fn count_replaced(&self, plan: &Plan) -> usize {
-        plan.changes().filter(|change| change.from.is_some_and(|name| self.is_down(name))).count()
-    }
-
-    /// Whether a rack or site is down that has replicas on several hosts. Its power or its network is
-    /// then the likely cause, so it may return.
-    fn has_outage(&self) -> bool {
+    /// The racks and sites that are down, and have replicas on several hosts which are neither held nor
+    /// drained. Their power or their network is then the likely cause, so they may return.
+    pub(super) fn outages(&self) -> impl Iterator<Item = &Domain> {
         let topology = &*self.topology;
         let excused = [self.select(&self.options.hold), self.select(&self.options.drain)].concat();
         let excused = BTreeSet::from_iter(excused);
-        let is_away = |domain: &Domain| {
+        let is_away = move |domain: &&Domain| {
             let members = topology.members(domain);
             if members.iter().any(|member| topology.at(*member).is_up()) {
                 return false;
@@ -85,33 +82,49 @@ impl Case<'_> {
         [Level::Site, Level::Rack]
             .into_iter()
             .flat_map(|level| topology.domains(level))
-            .any(is_away)
+            .filter(is_away)
     }
 
-    /// The repair beside a `blocked` rebalance. `None` if no replica is down, or something stops it.
+    /// The repair in place of a `blocked` rebalance. `None` if no replica is down, or something stops it.
     pub(super) fn repair(&self, blocked: &Review) -> Option<Repair> {
         let check = &blocked.safety.check_before;
         let is_down = |load: &&ServiceLoad| !load.up && load.load > 0;
         let held = self.addresses(&self.options.hold);
         let down = check.loads().iter().filter(is_down).map(ServiceLoad::name);
         let (waiting, lost): (Vec<_>, Vec<_>) = down.partition(|name| held.contains(name));
-        if waiting.is_empty() && lost.is_empty() {
+        let is_running = self.shared.run.as_ref().is_some_and(|run| run.is_running);
+        let is_stopped =
+            is_running || blocked.is_for_other_cluster() || self.outages().next().is_some();
+        // Nobody waits for a reboot while bases are unavailable.
+        let is_quiet = !waiting.is_empty() && check.without_quorum() == 0;
+        if is_stopped || (lost.is_empty() && !is_quiet) {
             return None;
         }
 
         let lost: Vec<_> = lost.into_iter().map(str::to_owned).collect();
-        let mut case = Self { wish: Wish::decommission(&lost), ..self.clone() };
-        case.options.max_moves = None;
-        case.options.max_moves_per_base = None;
-        let review = case.settle().ok()?;
-        // Nobody waits for a reboot while bases are unavailable.
-        let is_quiet = lost.is_empty() && check.without_quorum() == 0 && !review.stops_repairs();
-        if !is_quiet && !review.is_repair() {
+        let case = Self { wish: Wish::decommission(&lost), ..self.clone() };
+        let mut left_out = self.mapping.bases_without_quorum(&self.topology);
+        if blocked.find(Concern::Running).is_some() {
+            let replicas = usize::from(self.options.rules.replicas());
+            left_out.extend(
+                self.mapping.iter().filter(|(_, row)| row.len() > replicas).map(|(base, _)| base),
+            );
+        }
+        left_out.retain(case.may_change());
+        let options = case.decommission_options(&case.holding(&left_out));
+        let (mut plan, without_room) =
+            self.mapping.decommission_within_room(&self.topology, &lost, &options)?;
+        if plan.is_empty() && !lost.is_empty() {
             return None;
         }
 
-        let plan = review.plan.cut(MoveLimits::of(&self.options), self.mapping, &self.topology);
-        let replaces_more = self.count_replaced(&plan) > self.count_replaced(&blocked.plan);
-        Some(Repair { services: self.whole_domains(&lost), plan, replaces_more })
+        if let Some(name) = &self.shared.namespace {
+            plan = plan.with_namespace(name);
+        }
+        Some(Repair {
+            services: self.whole_domains(&lost),
+            plan: plan.cut(MoveLimits::of(&self.options), self.mapping, &self.topology),
+            left_out: left_out.into_iter().chain(without_room).sorted().dedup().collect(),
+        })
     }
 }

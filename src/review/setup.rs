@@ -8,6 +8,7 @@ use crate::cluster::{Base, InputError, Tolerance, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::ReplaceError;
+use crate::options::DeadBases;
 
 impl RulesFile {
     /// Makes the first mapping for the JSON of a list of services, as `meta0 bootstrap --rules`
@@ -92,7 +93,8 @@ impl Setup {
     ///
     /// This takes one plan and a few checks, and a few more plans for each drawback with advice.
     /// The plan has the name of the namespace, so a `Run` refuses it for any
-    /// other.
+    /// other. Dead bases are a mistake until the options say what to do. A rebalance leaves them out meanwhile,
+    /// so that the other bases can be [repaired](Review::repair).
     ///
     /// # Errors
     ///
@@ -101,9 +103,15 @@ impl Setup {
         self.require_own_topology().map_err(Refusal::new)?;
         let resolved = self.resolve(wish);
         let mistakes = self.mistakes_for(wish, resolved.as_ref().unwrap_or(&Wish::default()));
+        let has_dead_bases = |mistake: &Mistake| matches!(mistake, Mistake::DeadBases { .. });
         let result = match resolved {
             Ok(wish) if wish.is_check() && !mistakes.is_empty() => {
                 self.check_as_most_bases(&mistakes)
+            }
+            Ok(wish) if wish.is_rebalance() && mistakes.iter().any(has_dead_bases) => {
+                let mut setup = self.clone();
+                setup.options.dead = DeadBases::Leave;
+                setup.review_resolved(wish)
             }
             Ok(wish) => self.review_resolved(wish),
             Err(error) => Err(Refusal::new(error)),

@@ -7,7 +7,7 @@ LEVELS, VOID = ("root", "site", "rack", "host", "volume", "service"), (None, "",
 ALWAYS = {"format", "command", "digits", "digest", "digest_after", "moves", "removals", "waves",
           "lower_bound", "minimal", "certificate"}
 GOAL = {"replicas", "min_dist", "level", "degradation", "at_most", "tolerance", "drained", "held"}
-RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares", "bare_caps"
+RULES = "weight", "spread", "max_load", "at_most_in", "counts_held", "capped_shares", "bare_caps", "floors"
 MAYBE = {"rebalance": {"held_bases", "max_moves", "max_moves_per_base", *RULES},
          "decommission": {"leaving", "bases", "strategy", "domain_bands", *RULES}, "diff": set(),
          "undo": set(), "part": set()}
@@ -105,8 +105,9 @@ def lift(leaves, top, limits, start, least):  # The same as rise, but least load
         if len(x) >= top and sum(start[leaf] for leaf in inside) < least[x] and inside:
             for leaf, amount in rise(inside, len(x), {**limits, x: Fraction(least[x])}, start).items(): start[leaf] = amount
     return rise(leaves, top, limits, start)
-def fair_shares(paths, cap, most, unit, bases, absent, held, bare, later=None):  # The units rise alike, then the services by weight.
+def fair_shares(paths, cap, most, unit, bases, absent, held, bare, later=None, further=0):  # The units rise alike, then the services by weight.
     room, one, total = rooms(paths, cap, most, bases, {}), rooms(paths, cap, {}, 1, {}), bases * cap(())
+    if not absent and further and room[()] < total <= bases * one[()]: absent = further
     outside = absent if room[()] < total else 0
     if absent and one[()] + math.ceil(Fraction(absent, bases)) >= cap(()):
         absent = max(absent, total - room[()])
@@ -176,16 +177,19 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         cap = named.get(".".join(filter(None, x)) or "-", replicas) if 0 < len(x) < 5 else replicas
         return cap if cap < replicas else 2**16
     absent = sum(n in held if whole else n not in gone for row in before for n in {*row} - available - drained)
-    for key in "counts_held", "capped_shares", "domain_bands": require(type(plan.get(key, True)) is bool, key, ValueError)
+    for key in "counts_held", "capped_shares", "domain_bands", "floors": require(type(plan.get(key, True)) is bool, key, ValueError)
     had = Counter(n for row in before for n in {*row})
     over = {n for n in available - gone if had[n] > most_load.get(n, had[n]) and "bare_caps" in plan and not whole}
+    stays = lambda n: n in held if whole else n not in gone and n not in drained
+    further = sum(n not in available and not stays(n) for base in frozen for n in {*before[base]})
+    further += sum(max(had[n] - most_load.get(n, had[n]), 0) for n in available if stays(n))
     keeps = {paths.get(n, (n,)): had[n] for n in held | locked | over if plan.get("counts_held")}
     def full_cap(x): return min(caps[len(x)], own_cap(x))
     bare = {LEVELS.index(at): cap for at, cap in plan.get("bare_caps", {}).items()}
     require(all(type(cap) is int and 0 < cap < caps[depth] for depth, cap in bare.items()), "bare_caps", ValueError)
     later = {paths[n]: weights[n] for n in paths if n in available or keeps.get(paths[n])}
     amounts = fair_shares({paths[n]: weights[n] for n in available}, full_cap, most_load,
-                          0 if by_weight else unit, size, absent, keeps, bare, plan.get("capped_shares") and later)
+                          0 if by_weight else unit, size, absent, keeps, bare, plan.get("capped_shares") and later, further)
     spreads, shares = below(amounts), below({x: q for x, q in amounts.items() if x[4] in available})
     del shares[()]
     if named: rules += [(depth, -1, 2) for depth in (1, 2, 3, 4)]  # Own caps are written -1.
@@ -195,10 +199,21 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
         even = max(1, min(math.ceil(Fraction(spreads[x]) / size), full_cap(x)))
         return own_cap(x) if cap < 0 else cap or (even if even < replicas else 2**16)
     def top(x): return most_load.get(x[4], 2**62) if x[4:] else 2**62
-    def margin(x, q): return 0 if len(x) in bare else q * t
+    narrow_bare = bare if plan.get("floors") else {}
+    require(bare or "floors" not in plan, "floors", ValueError)
+    def margin(x, q): return 0 if len(x) in bare or len(x) < max(narrow_bare, default=0) else q * t
     bands = {x: (top(x) if bare and q == top(x) else min(math.floor(q - margin(x, q)), top(x)), min(math.ceil(q + margin(x, q)), top(x))) for x, q in shares.items()}
     chains = {n: [path[:k] for k in range(1, 6)] for n, path in paths.items()}
     def at(names): return Counter(x for n in names for x in chains.get(n, ()))
+    full = {x: narrow_bare[len(x)] for x in at(paths) if len(x) in narrow_bare}
+    tight = {x: cap for x, cap in full.items() if spreads[x] <= cap * size}
+    floors = {x: cap for x, cap in full.items() if spreads[x] >= cap * size and x in at(available - held - locked - over)
+              and any(len(y) == len(x) for y in full.keys() - tight.keys())}
+    def needs(names):  # The replicas in each domain and the root, with those that the floors reserve.
+        need = at(names); need[()] = sum(n in paths for n in names)
+        for x in sorted(floors, key=len, reverse=True):
+            need.update(dict.fromkeys([x[:k] for k in range(len(x) + 1)], max(floors[x] - need[x], 0)))
+        return need
     for base, (*between, end) in states.items():
         most, up = at({*before[base]}), lambda names: len(alive & names)
         for now in [*between, end][:None if limited else -1]:
@@ -214,14 +229,14 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     def broken(names): return {kind for depth, cap, kind in rules for x, n in at(names).items()
                                if len(x) == depth and n > limit(x, cap)}
     def greed(order, stay, want, had, waived):  # The first (value, name)s that the caps allow.
-        def cap(x): return min([1 if x[4:] else 2**16] + [
-            max(limit(x, cap), had[x] * (kind in waived)) for depth, cap, kind in rules if len(x) == depth])
-        used, picked = at(stay), []
+        def cap(x): return min([1 if x[4:] else 2**16, tight.get(x, 2**16) if waived is None else 2**16] + [
+            max(limit(x, cap), had[x] * (kind in (waived or ()))) for depth, cap, kind in rules if len(x) == depth])
+        count, names, picked = needs if waived is None and floors else at, [*stay], []  # None: with the floors.
         for pair in order:
             if len(picked) >= want: break
-            if all(used[x] < cap(x) for x in chains.get(pair[1], ())):
-                picked.append(pair)
-                used.update(chains.get(pair[1], ()))
+            used = count([*names, pair[1]])
+            if all(used[x] <= cap(x) for x in chains.get(pair[1], ())) and used[()] <= max(replicas, count(names)[()]):
+                picked.append(pair); names.append(pair[1])
         return picked
     def least_up(row, stay):  # As many as are up and wanted, and a quorum if there is one.
         up, down = len(alive & {*row}), len({*stay} - alive)
@@ -231,10 +246,12 @@ def prove(plan, paths, available, locked, alive, weights, before, after, states,
     def settle(stay, own, rest, want):  # README.md says what a base comes to, also without room.
         row, ends, mine = [*stay, *own, *rest], [], sorted((-p[paths[n]], n) for n in own)
         lacks = [min(len(row), replicas) - len(stay), least_up(row, stay) - len(alive & {*stay})]
+        strict = greed(heapq.merge(mine, new), stay, want, at(row), None)
+        if len(strict) == want: return want, sum(value for value, _ in strict), 0, None
         for waived in (kinds for n in range(4) for kinds in itertools.combinations(range(3), n)):
             picked = greed(heapq.merge(mine, new), stay, want, at(row), waived)
             fits, cost = len(picked), sum(value for value, _ in picked)
-            if not whole or want == fits and not waived: return fits, cost, 0, ()
+            if not whole or want == fits and not waived and not full: return fits, cost, 0, ()
             count, names = max(*lacks, fits) - fits, [*stay, *(n for _, n in picked)]
             kept = {n for _, n in greed([(0, n) for n in rest], names, count, at(row), waived)}
             wrong = len({*waived} | broken(stay)) + count + (len(names) + count != replicas)

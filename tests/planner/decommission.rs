@@ -15,7 +15,7 @@ use crate::notation::{
     self, base, decommissioning, digits, mapping, rebalancing, rules, show, topology,
 };
 use crate::oracle::{self, DecommissionCost};
-use crate::{bands, domains, figures};
+use crate::{bands, default_caps, domains, figures};
 
 /// The input of a decommission.
 struct Request<'a> {
@@ -149,8 +149,23 @@ fn assert_matches_oracle(instance: Instance, seed: u64) {
     let leavers = instance.leavers(seed);
     let request = Request::drawn(&instance, &leavers);
     let plan = request.plan();
+    let least = request.least_cost();
+    let Request { mapping, topology, rules, .. } = request;
+    // A replica that is down exceeds the default caps if it has to.
+    if least.is_none()
+        && !matches!(plan, Err(DecommissionError::NowhereToGo { .. }))
+        && judge::has_max_loads(topology)
+        && judge::has_down(mapping, topology, |name| request.services.contains(&name))
+    {
+        let uncapped = Request { rules: default_caps::without(topology, rules), ..request };
+        assert_eq!(plan.is_ok(), uncapped.least_cost().is_some(), "{leavers:?}");
+        if let Ok(plan) = plan {
+            uncapped.judge(&plan);
+        }
+        return;
+    }
     let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
-    assert_eq!(cost, request.least_cost(), "{leavers:?}: {:?}", plan.err());
+    assert_eq!(cost, least, "{leavers:?}: {:?}", plan.err());
 }
 
 #[test]

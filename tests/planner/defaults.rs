@@ -6,12 +6,15 @@ use meta0::parts::ServicesOf;
 use meta0::{
     BootstrapError, BootstrapOptions, CheckOptions, DeadBases, DecommissionError,
     DecommissionOptions, Digits, Level, MissingBases, Plan, PrefixMapping, RebalanceError,
-    RebalanceOptions, Rules, Service, Topology,
+    RebalanceOptions, Rules, Service, Tolerance, Topology,
 };
 
+use crate::bands::Kept;
 use crate::default_caps::{self, Staying};
 use crate::instance::{Instance, Size, for_all, for_all_core, satisfiable};
 use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
+use crate::oracle::{self, Restrictions};
+use crate::restricted::holds::gives_way;
 use crate::{domains, figures, judge};
 
 const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
@@ -145,7 +148,8 @@ fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
         let options = rebalancing(*rules).hold(&held).drain(drained);
         let remaining = domains::drained(topology, drained);
         let staying = default_caps::held(mapping, &remaining, held.iter().copied());
-        let expected = default_caps::in_force(&remaining, mapping.num_bases(), *rules, &staying);
+        let kept = Kept::rebalance(mapping, &remaining, (*rules, Tolerance::ZERO), &held, &[]);
+        let expected = kept.in_force(&remaining, mapping.num_bases(), *rules);
 
         // The default caps never cause a refusal.
         let plan = match mapping.rebalance(topology, &options) {
@@ -156,16 +160,25 @@ fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
                 return assert!(mapping.rebalance(topology, &options.rules(uncapped)).is_err());
             }
         };
-        let stated = plan.goal().unwrap().rules();
-        // The setter leaves only the caps in force.
-        assert_eq!(stated.with_replicas(rules.replicas()).unwrap(), expected);
+        if judge::has_max_loads(topology) {
+            let restrictions =
+                Restrictions { held: &held, drained: drained.as_slice(), held_bases: &[] };
+            let least = oracle::least(mapping, topology, *rules, Tolerance::ZERO, restrictions);
+            if gives_way(&plan, &instance, restrictions, least.as_ref()) {
+                return;
+            }
+        }
+        assert_eq!(plan.rules().unwrap().to_rules(), expected);
         let bare = default_caps::bare(&remaining, mapping.num_bases(), *rules, &staying);
         let bare = LEVELS.map(|level| {
             let binds = domains::cap(bare, level) < default_caps::most_in(expected, level);
             if binds { bare } else { expected }.stated_cap(level)
         });
         assert_eq!(LEVELS.map(|level| plan.rules().unwrap().bare_cap(level)), bare);
-        assert_eq!(plan, mapping.rebalance(topology, &options.rules(stated)).unwrap());
+        let of_goal = plan.goal().unwrap().rules();
+        let again = mapping.rebalance(topology, &options.rules(of_goal)).unwrap();
+        // A goal states the caps that limits haven't loosened, and these can change the other bare caps.
+        assert!(plan == again || (bare != caps(&plan) && plan.rules() != again.rules()));
         loosened += usize::from(bare != caps(&plan));
     });
     figures::coverage("loosened", loosened);

@@ -90,7 +90,9 @@ fn loads_and_moves_beside_put_locks_are_as_good_as_the_oracles() {
 fn rules_that_cannot_be_satisfied_are_refused() {
     for_all_core(2_000, instances(Size::SMALL).mostly_default(), |instance, _| {
         let plan = instance.mapping.rebalance(&instance.topology, &rebalancing(instance.rules));
-        assert_eq!(plan.is_ok(), instance.is_satisfiable());
+        let is_repair = plan.as_ref().is_ok_and(judge::lacks_room);
+        assert_eq!(plan.is_ok() && !is_repair, instance.is_satisfiable());
+        assert!(!is_repair || judge::has_down(&instance.mapping, &instance.topology, |_| true));
     });
 }
 

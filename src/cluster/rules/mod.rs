@@ -84,8 +84,6 @@ pub struct Rules {
     degradation: u16,
     /// `None` for a level that has its default cap.
     at_most: [Option<u16>; 4],
-    /// The tighter caps that only replicas without room exceed. They come from rules in force.
-    bare_caps: [Option<u16>; 4],
     spread: bool,
 }
 
@@ -99,7 +97,6 @@ impl Rules {
         level: LoadLevel::Cluster,
         degradation: 0,
         at_most: [None; 4],
-        bare_caps: [None; 4],
         spread: false,
     };
 
@@ -295,27 +292,7 @@ impl Rules {
     pub(crate) const fn with_cap(mut self, level: Level, cap: u16) -> Self {
         debug_assert!(cap > 0);
         self.at_most[level.index()] = Some(cap);
-        self.without_bare_caps()
-    }
-
-    /// Sets the bare caps, as far as they are tighter than the stated ones.
-    pub(crate) fn with_bare_caps(mut self, mut caps: [Option<u16>; 4]) -> Self {
-        for level in Level::ALL {
-            caps[level.index()].take_if(|cap| *cap >= self.most_in(level));
-        }
-        self.bare_caps = caps;
         self
-    }
-
-    /// Bare caps belong to the caps that they were found with, so each change of these ends them.
-    pub(crate) const fn without_bare_caps(mut self) -> Self {
-        self.bare_caps = [None; 4];
-        self
-    }
-
-    /// By level: the bare cap, if a limit has loosened it.
-    pub(crate) const fn bare_caps(self) -> [Option<u16>; 4] {
-        self.bare_caps
     }
 
     /// Takes [`Rules::at_most`] back for a level, which then has its [default cap](Rules::in_force).
@@ -332,7 +309,7 @@ impl Rules {
     #[must_use]
     pub const fn default_cap(mut self, level: Level) -> Self {
         self.at_most[level.index()] = None;
-        self.without_bare_caps()
+        self
     }
 
     /// The same rules, in which a level without a stated cap has none.
@@ -340,7 +317,7 @@ impl Rules {
         let state = |rules: Self, level| {
             rules.with_cap(level, self.get_at_most(level).unwrap_or(self.replicas()))
         };
-        Self::CAPPED_LEVELS.into_iter().fold(self, state).with_bare_caps(self.bare_caps)
+        Self::CAPPED_LEVELS.into_iter().fold(self, state)
     }
 
     /// Changes the number of replicas. The stated caps keep their numbers.
@@ -366,7 +343,7 @@ impl Rules {
             return Err(RulesError::TooManyReplicas);
         }
         // The setter checks the degradation against the new number of replicas.
-        Self { replicas, ..self.without_bare_caps() }.degradation(self.degradation)
+        Self { replicas, ..self }.degradation(self.degradation)
     }
 
     /// States a cap with which every base keeps its quorum if any `losses` domains of a level fail, unless
@@ -555,7 +532,6 @@ impl Rules {
             load_level: self.level,
             caps: CapRule::ALL.map(caps_by_level),
             is_stated: Self::CAPPED_LEVELS.map(|level| self.get_at_most(level).is_some()),
-            bare_caps: self.bare_caps,
             spread: self.spread,
         }
     }
@@ -569,7 +545,6 @@ struct Effect {
     /// By rule, then by level.
     caps: [[Option<u16>; 4]; CapRule::ALL.len()],
     is_stated: [bool; 3],
-    bare_caps: [Option<u16>; 4],
     spread: bool,
 }
 
@@ -606,12 +581,9 @@ impl fmt::Display for Rules {
             parts.push(format!("degradation {}", self.degradation));
         }
 
-        for (key, caps) in [("at_most", self.at_most), ("bare_caps", self.bare_caps)] {
-            let word = |level: Level| Some(format!("{level}={}", caps[level.index()]?));
-            let words: Vec<_> = Level::ALL.into_iter().filter_map(word).collect();
-            if !words.is_empty() {
-                parts.push(format!("{key} {}", words.join(",")));
-            }
+        let at_most = AtMost::from(self.at_most);
+        if !at_most.is_empty() {
+            parts.push(format!("at_most {at_most}"));
         }
         if self.spread {
             parts.push("spread".to_owned());

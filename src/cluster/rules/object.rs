@@ -18,9 +18,9 @@ pub(crate) struct RulesObject {
     pub(crate) level: Option<LoadLevel>,
     pub(crate) degradation: u16,
     pub(crate) at_most: AtMost,
+    /// Only rules in force have them. Such a level had its default cap, which it gets again.
     #[serde(skip_serializing_if = "AtMost::is_empty")]
     pub(crate) bare_caps: AtMost,
-
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) spread: bool,
 }
@@ -91,6 +91,15 @@ impl AtMost {
     }
 }
 
+/// Prints as `site=2,rack=1`.
+impl fmt::Display for AtMost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let word = |level: Level| Some(format!("{level}={}", self.by_level()[level.index()]?));
+        let words: Vec<_> = Level::ALL.into_iter().filter_map(word).collect();
+        f.write_str(&words.join(","))
+    }
+}
+
 impl From<[Option<u16>; 4]> for AtMost {
     fn from([site, rack, host, volume]: [Option<u16>; 4]) -> Self {
         Self { site, rack, host, volume }
@@ -106,14 +115,14 @@ impl RulesObject {
 
 impl From<Rules> for RulesObject {
     fn from(rules: Rules) -> Self {
-        let Rules { replicas, min_dist, level, degradation, at_most, bare_caps, spread } = rules;
+        let Rules { replicas, min_dist, level, degradation, at_most, spread } = rules;
         Self {
             replicas: replicas.get(),
             min_dist,
             level: Some(level),
             degradation,
             at_most: at_most.into(),
-            bare_caps: bare_caps.into(),
+            bare_caps: AtMost::default(),
             spread,
         }
     }
@@ -136,10 +145,11 @@ impl TryFrom<RulesObject> for Rules {
             }
         }
 
-        let bare_caps = bare_caps.by_level();
-        match Level::ALL.into_iter().find(|level| bare_caps[level.index()] == Some(0)) {
-            Some(level) => Err(RulesError::NoReplicaAllowed { level }),
-            None => Ok(rules.with_bare_caps(bare_caps)),
+        for (level, cap) in Level::ALL.into_iter().zip(bare_caps.by_level()) {
+            if let Some(cap) = cap {
+                rules = rules.at_most(level, cap)?.default_cap(level);
+            }
         }
+        Ok(rules)
     }
 }

@@ -32,6 +32,7 @@ use self::pairs::{NamePair, Pairs};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
+use crate::operations::decommission::Placer;
 use crate::options::{DeadBases, DecommissionOptions, RebalanceOptions};
 use crate::plan::Plan;
 use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
@@ -204,7 +205,7 @@ impl ReplacePlanner<'_> {
             return Ok(task.plan_without_goal(changes));
         }
         let proof = Some(task.prove(&rebalance_alone));
-        if rest.share_kind() == task.shares.kind() {
+        if rest.share_kind() == task.bounds.shares.kind() {
             return Ok(task.plan(changes, proof));
         }
         // The rest has aimed at other shares, so its loads may miss the bands of the proof.
@@ -220,7 +221,7 @@ impl ReplacePlanner<'_> {
             let after = self.exchange_and_decommission(task)?;
             Ok(Solution::from(task.changes_to(&after)))
         };
-        mapping.plan_decommission(self.topology, &self.pairs.old, &options, solve)
+        mapping.plan_decommission(self.topology, &self.pairs.old, (&options, Placer::Other), solve)
     }
 
     /// The mapping after the exchange and the decommission.
@@ -268,10 +269,18 @@ impl ReplacePlanner<'_> {
         task: &Task<'_>,
         mapping: &PrefixMapping,
     ) -> Result<PrefixMapping, DecommissionError> {
-        let mut options = self.decommission_options(mapping);
+        let services = self.pairs.old.iter().map(|&name| name.to_owned()).collect();
+        let goal = Goal::Decommission { services, options: self.decommission_options(mapping) };
         // Fewer freed replicas could get other default caps than the whole plan has.
-        options.rules = task.goal.rules();
-        let plan = mapping.decommission(self.topology, &self.pairs.old, &options)?;
+        let rules = task.bounds.rules;
+        let rest = Task::fitting(
+            mapping,
+            self.topology,
+            &goal,
+            Some(rules.with_bare_caps(rules.bare_caps())),
+        );
+        let rest = rest.map_err(DecommissionError::from_rebalance)?;
+        let plan = rest.plan_without_goal(rest.solve_decommission(rest.survey()).changes);
         Ok(mapping.apply(&plan).expect("the plan is for this mapping"))
     }
 

@@ -71,7 +71,7 @@ pub struct Shares {
     max_loads: Vec<u64>,
     pub(super) bases: u64,
     tolerance: Tolerance,
-    /// Whether a limit has loosened the cap of each level.
+    /// Whether the loads of each level decide how many replicas exceed the bare caps.
     is_loosened: [bool; 4],
     /// The replicas that the available services lack room for, and that stay elsewhere.
     pub(super) absent: u64,
@@ -138,15 +138,20 @@ impl Shares {
             Vec::new()
         };
         let tolerance = Tolerance::default();
-        let is_loosened = rules.bare_caps().map(|cap| cap.is_some());
+        // A load that shifts between two sites can add to the excess of their racks.
+        let bare_caps = in_force.bare_caps();
+        let is_loosened = Level::ALL.map(|level| {
+            let end = if in_force.has_floors() { bare_caps.len() } else { level.index() + 1 };
+            bare_caps[level.index()..end].iter().any(Option::is_some)
+        });
         Ok(Self { services, domains, max_loads, bases, tolerance, is_loosened, absent, held: None })
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
     /// shares stay the same. Defaults to 0.
     ///
-    /// The domains of a level whose cap a limit has loosened get no tolerance, nor do the services whose
-    /// share is their maximum load then. These loads decide how many bases exceed the [bare cap](RulesInForce::bare_cap).
+    /// The domains of a level whose cap a limit has loosened get no tolerance, nor do those around them, or the
+    /// services whose share is their maximum load then. These loads decide how many bases exceed the [bare cap](RulesInForce::bare_cap).
     #[must_use]
     pub const fn tolerance(mut self, tolerance: Tolerance) -> Self {
         self.tolerance = tolerance;

@@ -8,7 +8,7 @@ use super::Cluster;
 use super::{MoveLimits, Order};
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::placement::{DomainCaps, RulesInForce};
+use crate::placement::{Bounds, DomainCaps};
 use crate::plan::Plan;
 #[cfg(feature = "review")]
 use crate::plan::{Digests, Origin};
@@ -36,10 +36,11 @@ impl Plan {
         let of_plan = holders.of(&self.names);
         let mut cluster = Cluster::new(&mapping, of_mapping, topology, holders.len());
 
-        let goal = self.goal().map(|goal| {
-            let rules = RulesInForce::stated(goal.rules());
-            let shares = goal.shares(&mapping, topology, rules, Some(self.share_kind())).ok();
-            (DomainCaps::new(topology, goal.rules(), shares.as_ref()), shares)
+        let goal = self.goal().zip(self.rules()).map(|(goal, rules)| {
+            match goal.bounds(&mapping, topology, rules, Some(self.share_kind())) {
+                Ok(Bounds { caps, shares, .. }) => (caps, Some(shares)),
+                Err(_) => (DomainCaps::new(topology, rules.to_rules(), None), None),
+            }
         });
         if let Some((caps, shares)) = &goal {
             cluster = cluster.with_goal(caps, shares.as_ref());

@@ -7,7 +7,7 @@ use super::{Verified, VerifyError};
 use crate::check::BreachKind;
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange, distinct};
-use crate::placement::{RulesInForce, Shares};
+use crate::placement::Bounds;
 use crate::plan::{Plan, Proof};
 use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, Terms};
 use crate::util::{Lists, MappingIndex, Place, PlanIndex};
@@ -36,10 +36,10 @@ impl GoalCheck<'_> {
         let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
         check_put_locked(goal, &topology)?;
-        let rules = RulesInForce::stated(goal.rules());
-        let shares = goal.shares(before, &topology, rules, Some(self.plan.settings.shares));
-        let shares = shares.map_err(CertificateError::Unsatisfiable)?;
-        let terms = Terms::new((before, places.clone()), &topology, &shares, goal)?;
+        let rules = self.plan.rules().expect("a plan with a goal has rules");
+        let bounds = goal.bounds(before, &topology, rules, Some(self.plan.settings.shares));
+        let bounds = bounds.map_err(CertificateError::Unsatisfiable)?;
+        let terms = Terms::new((before, places.clone()), &topology, &bounds, goal)?;
 
         self.check_receivers(&topology, &terms)?;
         self.check_fixed_bases(&terms)?;
@@ -50,7 +50,7 @@ impl GoalCheck<'_> {
         }
         self.check_move_limits()?;
         self.check_max_loads(&topology, &terms)?;
-        self.check_waves(places, &topology, &shares)?;
+        self.check_waves(places, &topology, &bounds)?;
 
         if let Some(proof) = &self.plan.proof {
             let must_be_clean = !goal.may_miss_bands() && !goal.limits_moves();
@@ -197,7 +197,7 @@ impl GoalCheck<'_> {
         &self,
         places: Vec<Place>,
         topology: &Topology,
-        shares: &Shares,
+        bounds: &Bounds,
     ) -> Result<(), VerifyError> {
         let Self { plan, before, goal, .. } = *self;
         let wanted = goal.limits_moves().then_some(usize::from(goal.rules().replicas()));
@@ -210,7 +210,7 @@ impl GoalCheck<'_> {
         let with_base = plan.changes.iter().map(|change| (change.base.into(), *change));
         let changes_by_base = Lists::sorted(plan.digits.count(), with_base, blank);
 
-        let mut check = SafetyCheck::new(plan, before, places, topology, shares, goal.rules());
+        let mut check = SafetyCheck::new(plan, before, places, topology, bounds);
         for (index, base) in plan.digits.bases().enumerate() {
             let changes = changes_by_base.get(index);
             if !changes.is_empty() && !check.is_safe(before.row(index), changes, wanted) {

@@ -14,9 +14,9 @@
 //! Only a change that adds a replica can fill a domain. So only the domains of the new replica are
 //! counted.
 
-use crate::cluster::{Rules, Topology};
+use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange};
-use crate::placement::{DomainCaps, Shares};
+use crate::placement::Bounds;
 use crate::plan::Plan;
 use crate::util::{MappingIndex, Place, PlanIndex};
 
@@ -63,8 +63,7 @@ impl SafetyCheck {
         before: &PrefixMapping,
         mut places: Vec<Place>,
         topology: &Topology,
-        shares: &Shares,
-        rules: Rules,
+        bounds: &Bounds,
     ) -> Self {
         let mut plan_holders = Vec::with_capacity(plan.names.len());
         for name in &plan.names {
@@ -79,14 +78,14 @@ impl SafetyCheck {
         }
 
         let mut caps = Vec::new();
-        for rule in DomainCaps::new(topology, rules, Some(shares)).by_rule {
+        for rule in &bounds.caps.by_rule {
             // A rule that allows all replicas in every domain restricts nothing.
-            if rule.most.iter().all(|&cap| cap >= rules.replicas()) {
+            if rule.most.iter().all(|&cap| cap >= bounds.rules.replicas()) {
                 continue;
             }
             let domain = |&place| Some(topology.domain_at(rule.level, topology.index_at(place)?));
             let domains = places.iter().map(domain).collect();
-            caps.push(Cap { max_replicas: rule.most, domains });
+            caps.push(Cap { max_replicas: rule.most.clone(), domains });
         }
 
         Self {

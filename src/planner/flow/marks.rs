@@ -6,7 +6,7 @@
 
 use super::bases::Bases;
 use crate::mapping::{by_width, map_row};
-use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
+use crate::planner::caps::{CappedDomain, Caps, EvenFloors, Tier};
 use crate::util::Place;
 
 /// The number of domains whose counters of 8 bits fit in one integer.
@@ -19,7 +19,7 @@ const EXCLUSIVE_DOMAIN: u64 = 0xFFFF;
 const MAX_CAP_COUNTERS: usize = 12;
 
 /// For each base, whether it has fewer replicas than the floor in some domain.
-pub(super) fn below_floors(bases: &Bases<'_>, floors: &[Floors], places: usize) -> Vec<bool> {
+pub(super) fn below_floors(bases: &Bases<'_>, floors: &[EvenFloors], places: usize) -> Vec<bool> {
     let rows = bases.rows.as_slice();
     let mut marks = vec![false; bases.changed.len()];
     let with_floor: Vec<_> = floors.iter().flat_map(|level| &level.large).copied().collect();
@@ -29,7 +29,7 @@ pub(super) fn below_floors(bases: &Bases<'_>, floors: &[Floors], places: usize) 
         }
     }, else {
         for (row, mark) in rows.chunks_exact(bases.width).zip(&mut marks) {
-            *mark = Floors::lacking(floors, row).is_some();
+            *mark = EvenFloors::lacking(floors, row).is_some();
         }
     });
     marks

@@ -8,7 +8,7 @@ use super::load_tree::LoadTree;
 use super::path::Path;
 use super::random::Random;
 use super::sorted_services::{Layer, SortedServices};
-use crate::planner::caps::{CappedDomain, Caps, Floors};
+use crate::planner::caps::{CappedDomain, Caps, EvenFloors};
 use crate::planner::room::FullDomains;
 use crate::util::{Node, Place};
 
@@ -22,7 +22,7 @@ pub(crate) struct Solver<'a> {
     pub(crate) caps: &'a Caps,
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
-    pub(crate) floors: &'a [Floors],
+    pub(crate) floors: &'a [EvenFloors],
     /// See [`TieBreakers::hosts`].
     pub(super) hosts: &'a [u16],
     /// See [`TieBreakers::fair`].
@@ -161,6 +161,31 @@ impl<'a> Solver<'a> {
         Some((self.bases, self.tree.potential))
     }
 
+    /// Gives the short bases of one turn after the other as many replicas as the deficits allow. Returns
+    /// the bases, and those that stay short. No node may have an excess.
+    pub(crate) fn fill_in_turns<'t>(
+        mut self,
+        turns: impl Iterator<Item = &'t [Short]>,
+    ) -> (Bases<'a>, Vec<Short>) {
+        self.ignore_spread();
+        let mut left = Vec::new();
+        for turn in turns {
+            // The new sources have the potential 0, and no arc from them may have a negative reduced cost.
+            let highest = self.tree.potential.iter().copied().max().unwrap_or(0);
+            self.tree.potential.iter_mut().for_each(|potential| *potential -= highest);
+            self.short = turn.to_vec();
+            self.take_all_paths(&[CapKind::Rules]);
+            while self.has_source()
+                && let Some(raise) = self.lowest_raise()
+            {
+                self.raise_by(raise);
+                self.take_all_paths(&[CapKind::Rules]);
+            }
+            left.append(&mut self.short);
+        }
+        (self.bases, left)
+    }
+
     /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
     fn break_ties(&mut self, mixing: Mixing, passes: usize) {
         let moves = debug_count_moves(&self.bases);
@@ -187,7 +212,10 @@ impl<'a> Solver<'a> {
     /// The number of moves doesn't depend on them.
     pub(crate) const fn ignore_spread(&mut self) {
         self.even = None;
-        self.floors = &[];
+        // The direct moves keep the floors of the rules only if there are even floors.
+        if self.caps.floors.is_empty() {
+            self.floors = &[];
+        }
         self.waiting = &[];
         self.saves_traffic = false;
     }
@@ -307,7 +335,7 @@ impl<'a> Solver<'a> {
 pub(crate) struct TieBreakers<'a> {
     /// The even caps; `None` if they are those of the rules.
     pub(crate) even: Option<&'a Caps>,
-    pub(crate) floors: &'a [Floors],
+    pub(crate) floors: &'a [EvenFloors],
     /// The number of the host of each place. Empty if there are no floors.
     pub(crate) hosts: &'a [u16],
     /// By place. Empty if the bands leave no loads to level.
@@ -345,7 +373,7 @@ pub(crate) enum Mixing {
 pub(crate) enum CapKind {
     /// Like `Floors`, and no change adds a copy between sites.
     Local,
-    /// The even caps, and the [`Floors`].
+    /// The even caps, and the [`EvenFloors`].
     Floors,
     /// The even caps.
     Even,

@@ -5,7 +5,7 @@
 //!
 //! # How
 //!
-//! While the flow is solved, [direct moves](super::direct) keep the even caps and the [`Floors`].
+//! While the flow is solved, [direct moves](super::direct) keep the even caps and the [`EvenFloors`].
 //! They first move bases that are crowded or below a floor. Paths keep both too, until no such path
 //! is left. Usually all bases are well spread after this. Otherwise:
 //!
@@ -33,14 +33,12 @@
 //!
 //! By the same argument, no base is crowded at the end if some flow of minimum cost has none.
 
-use super::bases::{Bases, Short};
+use super::bases::Short;
 use super::marks;
 use super::solver::{CapKind, Crowding, Mixing, Solver};
 use super::sorted_services::{Layer, SEEDS};
-use crate::planner::caps::{Caps, Floors};
+use crate::planner::caps::{Caps, EvenFloors};
 use crate::util::Place;
-
-impl Bases<'_> {}
 
 impl<'a> Solver<'a> {
     /// The even caps, which may be those of the rules.
@@ -66,7 +64,7 @@ impl<'a> Solver<'a> {
         // The floors, the sites and the former caps close further domains.
         match (self.even, cap_kind) {
             (_, CapKind::Local | CapKind::Floors) => {
-                let confining = Floors::confining(self.floors, bases.row(base), leaving);
+                let confining = EvenFloors::confining(self.floors, bases.row(base), leaving);
                 // A short base may have no room in the domain that it lacks. It would then stay
                 // short until a path happens to move one of its replicas, a few in each round.
                 if leaving.is_some() || !full_domains.covers(confining) {
@@ -94,7 +92,8 @@ impl<'a> Solver<'a> {
         if !self.keeps_even_caps(base, from, to) {
             return false;
         }
-        self.floors.is_empty() || Floors::confining(self.floors, self.bases.row(base), from).has(to)
+        self.floors.is_empty()
+            || EvenFloors::confining(self.floors, self.bases.row(base), from).has(to)
     }
 
     /// Whether a base keeps the even caps around a service that replaces another.
@@ -211,7 +210,9 @@ impl<'a> Solver<'a> {
     /// Moves a replica into a domain in which a base is below the floor, at a reduced cost of 0.
     /// Returns whether there is such a change.
     fn rise_to_floor(&mut self, base: usize) -> bool {
-        let Some(goal) = Floors::lacking(self.floors, self.bases.row(base)) else { return false };
+        let Some(goal) = EvenFloors::lacking(self.floors, self.bases.row(base)) else {
+            return false;
+        };
         self.change_for_free(base, |solver, from| {
             solver.find_full_domains(base, from, CapKind::Floors);
             solver.full_domains.confine(goal);

@@ -19,7 +19,7 @@ use super::bases::Changed;
 use super::copies::Copies;
 use super::load_tree::{LoadTree, NodeSpec};
 use super::solver::{CapKind, Solver};
-use crate::planner::caps::{CappedDomain, Floors};
+use crate::planner::caps::{CappedDomain, EvenFloors};
 use crate::util::Place;
 
 /// A pass searches the table. It is worth this only if it may save one copy for this many moves.
@@ -133,7 +133,8 @@ impl Solver<'_> {
                 if in_site.lost() > 0 && !self.even_caps().is_full(row, in_site.site) {
                     sum.lost += in_site.lost();
                 }
-                if in_site.gained() > 0 && !Floors::is_at_floor(self.floors, row, in_site.site) {
+                if in_site.gained() > 0 && !EvenFloors::is_at_floor(self.floors, row, in_site.site)
+                {
                     sum.gained += in_site.gained();
                 }
             }
@@ -217,7 +218,7 @@ impl Solver<'_> {
         sender: CappedDomain,
     ) -> bool {
         // Step 2 keeps the spread, so it couldn't undo a change that improves it.
-        let lacking = Floors::lacking(self.floors, self.bases.row(base));
+        let lacking = EvenFloors::lacking(self.floors, self.bases.row(base));
         if lacking.is_some_and(|domain| sender.has(domain.first)) {
             return false;
         }

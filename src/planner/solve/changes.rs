@@ -102,9 +102,9 @@ impl Task<'_> {
         // Fixed replicas on unknown services have no place, so the row lacks them.
         wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
 
-        // If nothing is held, every base has room for all its replicas.
+        // If no service is held, every base has room for all its replicas.
         let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
-        if may_lack_room || bases.waivers.get(base).is_some() {
+        if may_lack_room {
             self.keep_leaving(bases, base, wants);
         }
     }

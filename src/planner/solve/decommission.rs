@@ -18,7 +18,7 @@ impl Task<'_> {
         let fixed = survey.fixed_loads.clone();
         let solution = self.solve(survey);
         // Beside a limit, the bands of domains keep bases within the bare caps.
-        if self.bare.is_some() {
+        if self.bounds.rules.is_loosened() {
             return solution;
         }
         let first = Outcome::new(self, &fixed, &solution);
@@ -72,8 +72,8 @@ impl<'a> Outcome<'a> {
     /// Whether a service is above its band, and may have a path to an emptier one. Most
     /// decommissions fail this test, and need no second flow.
     fn may_relieve(&self, fullest: Place) -> bool {
-        let Task { topology, shares, caps, .. } = self.task;
-        let band = shares.service_band(topology.by_location()[fullest.index()]);
+        let Task { topology, bounds, caps, .. } = self.task;
+        let band = bounds.shares.service_band(topology.by_location()[fullest.index()]);
         if self.plan.loads[fullest.index()] <= band.ceil {
             return false;
         }

@@ -11,6 +11,7 @@
 mod changes;
 mod decommission;
 mod start;
+mod turns;
 
 use self::start::InitialFlow;
 use super::flow::{Bases, Mixing};

@@ -6,7 +6,6 @@ use crate::planner::flow::{Bases, FairLoad, LoadTree, NodeSpec, Random, Solver, 
 use crate::planner::load_nodes::LoadNodes;
 use crate::planner::survey::{Kept, Survey};
 use crate::planner::task::Task;
-use crate::util::TaskIndex;
 
 /// The number of bases on which the random numbers of a plan depend.
 const SAMPLE: usize = 256;
@@ -16,7 +15,7 @@ impl Task<'_> {
     /// the nodes that carry its loads.
     pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
         let fixed_loads = std::mem::take(&mut survey.fixed_loads);
-        let has_urgent_copies = self.has_urgent_copies();
+        let has_urgent_copies = !self.roles.is_decommission && self.replaces_down();
         let has_free_loads =
             has_urgent_copies || self.may_miss_bands || self.goal.tolerance() != Tolerance::ZERO;
         let ties = TieBreakers {
@@ -29,25 +28,24 @@ impl Task<'_> {
             random: self.random(&survey.loads, &fixed_loads),
         };
         let caps = &self.caps;
-        let load_nodes =
-            LoadNodes::new(&self.topology, &self.shares, caps, fixed_loads, self.may_miss_bands);
+        let load_nodes = LoadNodes::new(
+            &self.topology,
+            &self.bounds.shares,
+            caps,
+            fixed_loads,
+            self.may_miss_bands,
+        );
 
         let total = survey.replicas_to_place();
         let kept = survey.keep(caps, ties.even, |place| load_nodes.nodes[place.index()].high);
         (InitialFlow { caps, ties, bases: survey.bases, kept, total }, load_nodes)
     }
 
-    /// Whether a rebalance replaces replicas that are down or unknown.
-    fn has_urgent_copies(&self) -> bool {
-        let is_lost = |&id: &TaskIndex| !self.caps.is_up(id) && !self.roles.stays(id);
-        !self.roles.is_decommission && self.ids.by_name.iter().any(is_lost)
-    }
-
     /// The fair load of each place.
     fn fair_loads(&self, fixed_loads: &[u64]) -> Vec<FairLoad> {
         let services = self.topology.by_location().iter().zip(fixed_loads);
         let fair_loads = services.map(|(&service, fixed)| {
-            let share = self.shares.services()[service.index()];
+            let share = self.bounds.shares.services()[service.index()];
             FairLoad {
                 twice_share: (share.floor() + share.ceil()).cast_signed(),
                 weight: self.topology.at(service).weight().get().into(),
@@ -78,7 +76,7 @@ pub(super) struct InitialFlow<'a> {
     caps: &'a Caps,
     ties: TieBreakers<'a>,
     bases: Bases<'a>,
-    kept: Kept,
+    pub(super) kept: Kept,
     /// The number of replicas to place: those that stay, and those that bases lack.
     total: i64,
 }
@@ -94,6 +92,10 @@ impl<'a> InitialFlow<'a> {
     /// A solver that takes the loads to these bands.
     pub(super) fn solver(self, bands: &[NodeSpec]) -> Solver<'a> {
         let tree = LoadTree::new(bands.to_vec(), &self.kept.loads, self.total);
+        self.solver_on(tree)
+    }
+
+    pub(super) fn solver_on(self, tree: LoadTree) -> Solver<'a> {
         Solver::new(self.caps, self.ties, self.bases, tree, self.kept.short)
     }
 }

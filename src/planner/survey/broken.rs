@@ -15,6 +15,9 @@
 //! Each of these counts as one broken rule: a replica on an unavailable or unknown service, a rule
 //! on domains that is broken, and a wrong number of replicas.
 //!
+//! Floors and bare caps are no rules in this sense: a base without room drops them first. So it may
+//! need to waive nothing.
+//!
 //! # Choosing the rules to waive
 //!
 //! For each set of rules, assume that the base waives them ([`Waiver`]). Its possible sets of
@@ -103,7 +106,9 @@ impl<'a> BrokenBases<'a> {
             place: ids.place(id),
             is_up: caps.is_up(id),
         };
-        let is_any_fixed = !roles.fixed_place.is_empty() || roles.is_decommission;
+        let is_any_fixed = !roles.fixed_place.is_empty()
+            || roles.is_decommission
+            || roles.frozen().next().is_some();
         let names = if is_any_fixed { ids.by_name.iter().map(state).collect() } else { vec![] };
 
         let capacity = Capacity::new(caps);
@@ -148,15 +153,16 @@ impl<'a> BrokenBases<'a> {
         let counts = self.place_fixed(survey, base);
         let wanted = self.count_wanted(counts);
 
-        // A fixed replica takes the room of at most one other, even if it breaks a cap. So `room`
-        // often proves that all replicas fit, without a count.
+        // Without floors, a fixed replica takes the room of at most one other, even if it breaks a cap.
+        // So `room` often proves that all replicas fit, without a count.
+        let may_lack_room = wanted + counts.fixed > self.room
+            || (counts.fixed > 0 && !self.capacity.caps.floors.is_empty());
         let mut need = wanted;
-        if wanted > 0 && wanted + counts.fixed > self.room {
+        if wanted > 0 && may_lack_room {
             let mut fixed = survey.bases.without(base, Place::NONE).collect();
             need = self.capacity.fill(&mut fixed, wanted, None);
         }
-        // A decommission waives no rule. It fails if a base has no room.
-        if need < wanted && !self.roles.is_decommission {
+        if need < wanted {
             need = self.waive_rules(survey, base, counts, wanted);
         }
 
@@ -227,11 +233,14 @@ impl<'a> BrokenBases<'a> {
         let choice = if let Some(&known) = self.waived.get(row) {
             known
         } else {
-            let best = WaiverChoice::new(self, row, counts, wanted).best();
+            let choice = WaiverChoice::new(self, row, counts, wanted);
+            // A decommission waives no rule. It fails if a base has no room.
+            let best =
+                if self.roles.is_decommission { choice.keeping_rules() } else { choice.best() };
             self.waived.insert(row, best);
             best
         };
-        if !choice.rules.is_empty() {
+        if !choice.rules.is_empty() || self.capacity.caps.has_bare_tiers {
             let had = self.places_of(row, |_| true);
             let waiver = Waiver { rules: choice.rules, had };
             survey.bases.waivers.insert(base, waiver.into());
@@ -292,6 +301,13 @@ impl<'a> WaiverChoice<'a> {
         let candidates = RuleSet::ALL.into_iter().filter(|rules| rules.is_within(broken));
         let results = candidates.filter_map(|rules| self.try_waiving(rules));
         results.min_by_key(|waived| waived.num_broken).expect("the base may stay as it is")
+    }
+
+    /// The replicas that the base places if it waives no rule.
+    fn keeping_rules(&self) -> Waived {
+        let waiver = Waiver { rules: RuleSet::default(), had: Vec::new() };
+        let placed = self.capacity.fill(&mut self.fixed.clone(), self.wanted, Some(&waiver));
+        Waived { placed, rules: waiver.rules, num_broken: 0 }
     }
 
     /// The result of waiving some rules. `None` if the base would have too few replicas, or too few

@@ -24,7 +24,7 @@ pub(super) fn keep_intact(
     let is_usual_table = mapping.width() == replicas && survey.bases.width == replicas;
     let mut keeper = Keeper::new(survey, caps, replicas, min_kept);
     // The usual table gets a loop whose width is a constant, which the compiler unrolls.
-    if is_usual_table {
+    if is_usual_table && caps.floors.is_empty() {
         by_width!(replicas, WIDTH => {
             let rows = mapping.table().as_chunks::<WIDTH>().0;
             if caps.wider().is_empty() {
@@ -158,7 +158,8 @@ impl<'a, 'b> Keeper<'a, 'b> {
         let is_intact = kept >= self.min_kept
             && own.len() <= self.replicas
             && claim_domains(&mut self.last_base, base, own)
-            && keep_caps(row, self.caps.wider());
+            && keep_caps(row, self.caps.wider())
+            && can_reach_floors(row, self.caps);
         if !is_intact {
             row.fill(Place::NONE);
             self.rejected.push(number_of(base));
@@ -173,6 +174,15 @@ impl<'a, 'b> Keeper<'a, 'b> {
             short.push(Short { base: number_of(base), lacking });
         }
     }
+}
+
+/// Whether a row with these places has room for the replicas that it lacks for its floors.
+#[inline]
+fn can_reach_floors(row: &[Place], caps: &Caps) -> bool {
+    let fits = |cell: usize| {
+        row[cell].is_none() || caps.keeps_floors(&row[..cell], Place::NONE, row[cell])
+    };
+    caps.floors.is_empty() || (0..row.len()).all(fits)
 }
 
 fn number_of(base: usize) -> u32 {

@@ -196,6 +196,7 @@ impl Terms<'_> {
 
         let mut totals = self.zero_totals();
         let mut replicas = Replicas::default();
+        let mut waivers = None;
         for base in affected.into_iter().filter(|&base| !self.roles.is_frozen(base)) {
             let row = self.mapping.row(base);
             let mut counts = Counts::default();
@@ -211,7 +212,12 @@ impl Terms<'_> {
             let quick_term = greedy.term_at_min_cost(counts.fixed + to_place, to_place);
             totals.add(quick_term.unwrap_or_else(|| {
                 self.names.split(row, false, &mut replicas);
-                greedy.min_term(&replicas.own, &replicas.fixed, to_place)
+                let term = greedy.min_term(&replicas.own, &replicas.fixed, to_place);
+                if term.placed == to_place {
+                    return term;
+                }
+                let waivers = waivers.get_or_insert_with(|| Waivers::new(self, greedy.prices));
+                waivers.without_floors(&replicas, to_place)
             }));
         }
         totals.fixed_loads = self.without_unavailable(self.by_place(&self.names, loads));

@@ -33,9 +33,15 @@
 //! offers at this cost. Then any base first takes its own services that cost no more, and fills up
 //! at the minimum cost. The reason is that a smaller independent set can always be extended from a
 //! larger one. By the argument above, this is also true beside fixed replicas.
+//!
+//! # Floors
+//!
+//! With [floors](crate::placement::Floors), the allowed sets are still those of a matroid, and fixed replicas
+//! still contract it. But a fixed replica can take the room of several others, and the services of an
+//! exclusive domain differ. So every open service is an offer, and a base needs all first offers.
 
 use crate::cluster::Topology;
-use crate::placement::{DomainCaps, Tile};
+use crate::placement::{DomainCaps, Floors, Tile};
 use crate::util::Place;
 
 /// A service, and its cost for a base.
@@ -52,7 +58,10 @@ fn offers(caps: &Caps, open: &[bool], prices: &[i64]) -> Vec<Priced> {
         let offer = Priced { cost: 1 - prices[place.index()], place };
         // The places of a domain are consecutive, so only the last offer can be in this domain.
         match offers.last_mut() {
-            Some(last) if caps.exclusive_domain(last.place) == caps.exclusive_domain(place) => {
+            Some(last)
+                if !caps.has_floors()
+                    && caps.exclusive_domain(last.place) == caps.exclusive_domain(place) =>
+            {
                 *last = offer.min(*last);
             }
             _ => offers.push(offer),
@@ -132,7 +141,8 @@ impl<'a> Greedy<'a> {
             return true;
         }
         // The last offer of the set is the most expensive one.
-        self.first_offers(size).get(size - 1).is_some_and(|offer| offer.cost == min_cost)
+        !self.caps.has_floors()
+            && self.first_offers(size).get(size - 1).is_some_and(|offer| offer.cost == min_cost)
     }
 
     /// The minimum term of a base without own services that places `to_place` of its `size`
@@ -174,8 +184,10 @@ impl<'a> Greedy<'a> {
             return MinTerm { cost, placed: to_place };
         }
 
-        // The other own services compete with the first offers, which the test above has extended.
-        let offers = &self.first_offers[..size.min(self.first_offers.len())];
+        // The other own services compete with the first offers.
+        let needed = if self.caps.has_floors() { usize::MAX } else { size };
+        let offers = self.first_offers(needed).len();
+        let offers = &self.first_offers[..offers];
         cost += take_cheapest(self.caps, &mut self.taken, size, &self.own[cheap_own..], offers);
         MinTerm { cost, placed: self.taken.len() - fixed.len() }
     }
@@ -224,6 +236,9 @@ pub(super) struct Caps {
     /// A tier has a domain with its cap for each place. The first tier has the exclusive domains,
     /// and the others have wider domains.
     tiers: Vec<Vec<DomainCap>>,
+    floors: Floors,
+    /// The domains of each tier. Empty without floors.
+    tiles: Vec<Vec<Tile>>,
 }
 
 impl Caps {
@@ -236,7 +251,18 @@ impl Caps {
             }
             tier
         };
-        Self { tiers: caps.tiers(topology).into_iter().map(by_place).collect() }
+        let tiers = caps.tiers(topology);
+        let tiles = if caps.floors.is_empty() { Vec::new() } else { tiers.clone() };
+        Self {
+            tiers: tiers.into_iter().map(by_place).collect(),
+            floors: caps.floors.clone(),
+            tiles,
+        }
+    }
+
+    #[inline]
+    pub(super) const fn has_floors(&self) -> bool {
+        !self.floors.is_empty()
     }
 
     /// The domain around a place that can have at most one replica of a base. Such a domain is
@@ -273,6 +299,12 @@ impl Caps {
     /// Whether a base with the services `taken` can have one more.
     #[inline]
     pub(super) fn allows(&self, taken: &[Place], place: Place) -> bool {
+        if self.has_floors() {
+            let tiers = self.tiers.iter().zip(&self.tiles);
+            let around =
+                tiers.map(|(tier, tiles)| tiles[usize::from(tier[place.index()].domain)].clone());
+            return self.floors.allow(&taken.iter().copied(), place, around);
+        }
         self.tiers.iter().all(|tier| {
             let DomainCap { domain, cap } = tier[place.index()];
             count_in_domain(tier, domain, taken) < cap.into()

@@ -59,7 +59,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
-use crate::placement::{Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
+use crate::placement::{Bounds, Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::{Brief, Limit, Shown, debug_struct};
 
@@ -232,12 +232,10 @@ impl Certificate {
         let (mapping, places) = mapping.located(topology);
         let topology = goal.drained(&mapping, topology)?;
         let rules = goal.rules_in_force((&mapping, &places), &topology);
-        let goal = &goal.clone().stating(rules);
-        let shares = goal
-            .shares(&mapping, &topology, rules, None)
-            .map_err(CertificateError::Unsatisfiable)?;
+        let bounds = goal.bounds(&mapping, &topology, rules, None);
+        let bounds = bounds.map_err(CertificateError::Unsatisfiable)?;
         let potentials = self.potentials(&topology)?;
-        let terms = Terms::new((&mapping, places), &topology, &shares, goal)?;
+        let terms = Terms::new((&mapping, places), &topology, &bounds, goal)?;
         Ok(terms.bound(&potentials, None))
     }
 
@@ -287,39 +285,47 @@ impl Certificate {
 }
 
 impl Goal {
-    /// The fair shares of a plan to the goal. The mapping must name known services by address, and
-    /// drained services must be unavailable in the topology. `stored` is the kind that a plan
+    /// The bounds of a plan to the goal. The mapping must name known services by address, and
+    /// drained services must be unavailable in the topology. `stored` is the kind of shares that a plan
     /// was made for, or `None` for a new plan.
-    ///
-    /// If the available services have no room for all replicas, they share only those that don't
-    /// stay on other services. So a site that is away doesn't block a repair in the other sites.
-    pub(crate) fn shares(
+    pub(crate) fn bounds(
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
         rules: RulesInForce,
         stored: Option<ShareKind>,
-    ) -> Result<Shares, Unsatisfiable> {
-        let digits = mapping.digits();
-        let shares = match Shares::under(topology, digits, rules) {
-            Ok(shares) => shares,
-            Err(proof) => match terms::absent_replicas(mapping, topology, self) {
-                Ok(absent) if absent > 0 => {
-                    Shares::without_absent(topology, digits, rules, absent)?
-                }
-                _ => return Err(proof),
-            },
-        };
-        let shares = shares.tolerance(self.tolerance());
-
+    ) -> Result<Bounds, Unsatisfiable> {
+        let shares = self.plain_shares(mapping, topology, rules)?.tolerance(self.tolerance());
         let held = match self {
             Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[]),
             Self::Decommission { services, options } => {
                 let held = Held::new(mapping, topology, &options.hold, services);
-                if rules.bare().is_some() { held.with_overloaded(services) } else { held }
+                if rules.is_loosened() { held.with_overloaded(services) } else { held }
             }
         };
-        Ok(shares.choose(&held, rules, stored))
+        Ok(Bounds::new(&held, rules, shares.choose(&held, rules, stored)))
+    }
+
+    /// The shares in which held services count like all others.
+    ///
+    /// If the available services have no room for all replicas, they share only those that don't
+    /// stay on other services. So a site that is away doesn't block a repair in the other sites. If only the
+    /// maximum loads are too small, no other replica that has to stay blocks it either.
+    fn plain_shares(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        rules: RulesInForce,
+    ) -> Result<Shares, Unsatisfiable> {
+        let digits = mapping.digits();
+        Shares::under(topology, digits, rules).or_else(|proof| {
+            let absent = terms::absent_replicas(mapping, topology, self).unwrap_or_default();
+            let counts_further = absent.fixed == 0 && proof.max_load.is_some();
+            match if counts_further { absent.further } else { absent.fixed } {
+                0 => Err(proof),
+                absent => Shares::without_absent(topology, digits, rules, absent),
+            }
+        })
     }
 
     /// The topology after the services of the goal are drained.

@@ -6,7 +6,7 @@
 use super::greedy::Greedy;
 use super::terms::{NameRoles, Replicas, Role, Terms};
 use super::waiver::Waivers;
-use crate::cluster::Base;
+use crate::cluster::{Base, RuleSet};
 use crate::mapping::{PrefixMapping, distinct};
 use crate::util::MappingIndex;
 
@@ -146,19 +146,23 @@ impl Checker<'_> {
     fn check(&mut self, transition: Transition<'_>) -> Result<(), WrongResult> {
         let Transition { base, is_frozen, before, after } = transition;
         let to_place = self.terms.to_place(before.counts, is_frozen);
-        let possible = self.greedy.min_term(&before.own, &before.fixed, to_place).placed;
-        // A decommission waives no rule. Its bases only have to place as many replicas as they can.
-        if possible < to_place && !self.terms.roles.is_decommission {
-            return self.check_without_room(transition);
-        }
-
+        let mut possible = self.greedy.min_term(&before.own, &before.fixed, to_place).placed;
         let placed = after.own.len();
-        let within_caps = self.without_offers.min_term(&after.own, &before.fixed, placed).placed;
-        if within_caps < placed || within_caps > to_place {
+        let keeps_caps = if possible == to_place {
+            self.without_offers.min_term(&after.own, &before.fixed, placed).placed == placed
+        } else if self.terms.roles.is_decommission {
+            // A decommission waives no rule. Its bases only have to place as many replicas as they can.
+            possible = self.waivers.without_floors(before, to_place).placed;
+            self.waivers.allows_all(before, RuleSet::default(), &after.own)
+        } else {
+            return self.check_without_room(transition);
+        };
+
+        if !keeps_caps || placed > to_place {
             return Err(WrongResult::Crowded { base });
         }
-        if within_caps < possible {
-            return Err(WrongResult::Lacking { base, lacking: possible - within_caps });
+        if placed < possible {
+            return Err(WrongResult::Lacking { base, lacking: possible - placed });
         }
         if after.counts.leaving > 0 {
             return Err(WrongResult::Remains { base });
@@ -173,7 +177,9 @@ impl Checker<'_> {
         let waived = self.waivers.choose(before, before.counts.lacking(terms.replicas));
 
         let not_fixed = [&after.own[..], &after.leaving].concat();
-        if after.own.len() > waived.placed || !self.waivers.allows_all(before, waived, &not_fixed) {
+        if after.own.len() > waived.placed
+            || !self.waivers.allows_all(before, waived.rules, &not_fixed)
+        {
             return Err(WrongResult::Crowded { base });
         }
         if after.counts.leaving > waived.stay {

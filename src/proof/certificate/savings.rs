@@ -143,6 +143,9 @@ pub(super) struct Savings<'a> {
 impl<'a> Savings<'a> {
     /// Returns `None` if no base can be summed this way.
     pub(super) fn new(greedy: &mut Greedy<'a>, names: &NameRoles, replicas: usize) -> Option<Self> {
+        if greedy.caps.has_floors() {
+            return None;
+        }
         // There is no rate if even an empty base has no room for all its replicas.
         let last = replicas.checked_sub(1)?;
         let rate = greedy.first_offers(replicas).get(last)?.cost;

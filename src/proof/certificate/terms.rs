@@ -10,7 +10,7 @@ use super::{CertificateError, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
-use crate::placement::{Band, DomainCaps, RuleCaps, Shares};
+use crate::placement::{Band, Bounds, RuleCaps, Shares};
 use crate::proof::goal::Goal;
 use crate::util::{MappingIndex, Place};
 
@@ -24,7 +24,7 @@ pub(crate) struct Terms<'a> {
     pub(super) names: NameRoles,
     pub(super) caps: Caps,
     /// The caps of each rule on its own, for bases that waive some rules.
-    pub(super) by_rule: Vec<RuleCaps>,
+    pub(super) by_rule: &'a [RuleCaps],
     /// The number of replicas that the rules want for each base.
     pub(super) replicas: usize,
     /// Whether loads may have to be outside their bands.
@@ -38,17 +38,17 @@ impl<'a> Terms<'a> {
     pub(crate) fn new(
         (mapping, places): (&'a PrefixMapping, Vec<Place>),
         topology: &'a Topology,
-        shares: &'a Shares,
+        bounds: &'a Bounds,
         goal: &Goal,
     ) -> Result<Self, CertificateError> {
         let roles = Roles::new(mapping, topology, &places, goal)?;
-        let caps = DomainCaps::new(topology, goal.rules(), Some(shares));
+        let Bounds { shares, caps, .. } = bounds;
         // A put-locked service counts as held.
         let may_miss_bands = goal.may_miss_bands() || topology.put_locked().next().is_some();
         Ok(Self {
             names: NameRoles::new(mapping, topology, places, &roles),
-            caps: Caps::new(topology, &caps),
-            by_rule: caps.by_rule,
+            caps: Caps::new(topology, caps),
+            by_rule: &caps.by_rule,
             replicas: goal.rules().replicas().into(),
             may_miss_bands,
             bands: CountedBands::All,
@@ -178,8 +178,6 @@ pub(super) struct Node {
     /// The cost of a replica outside its band.
     pub(super) weight: i64,
 }
-
-impl Node {}
 
 /// The role of a replica in a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -330,26 +328,45 @@ impl Roles {
     }
 }
 
-/// The number of replicas on unavailable or unknown services whose role is [`Role::Fixed`]. Those
-/// on drained services don't count, since they will need room on the others.
+/// The replicas that a plan leaves on unavailable or unknown services, where they need no room.
+#[derive(Default)]
+pub(super) struct Absent {
+    /// Those whose role is [`Role::Fixed`]. Those on drained services don't count, since they will need room
+    /// on the others.
+    pub(super) fixed: u64,
+    /// The others, in frozen bases, and the fixed replicas above the maximum loads of available services.
+    pub(super) further: u64,
+}
+
 pub(super) fn absent_replicas(
     mapping: &PrefixMapping,
     topology: &Topology,
     goal: &Goal,
-) -> Result<u64, CertificateError> {
+) -> Result<Absent, CertificateError> {
     let places = topology.locate(mapping.boxed_names());
     let mut roles = Roles::new(mapping, topology, &places, goal)?;
     let drained = resolve(mapping, topology, goal.drained_names())?;
     roles.close(topology, drained, Role::Leaving);
 
     let names = NameRoles::new(mapping, topology, places, &roles);
-    let is_available = |place: Place| {
-        topology.index_at(place).is_some_and(|service| topology.at(service).is_available())
-    };
-    let is_absent = |name: &MappingIndex| {
-        names.role[name.index()] == Role::Fixed && !is_available(names.place[name.index()])
-    };
-    Ok(mapping.rows().flat_map(distinct).filter(is_absent).count() as u64)
+    let all = mapping.name_loads(names.place.iter().map(|_| false)).loads;
+    let mut frozen = vec![0; all.len()];
+    for base in (0..mapping.num_bases()).filter(|&base| roles.is_frozen(base)) {
+        distinct(mapping.row(base)).for_each(|name| frozen[name.index()] += 1);
+    }
+
+    let mut absent = Absent::default();
+    for (name, (&place, &role)) in names.place.iter().zip(&names.role).enumerate() {
+        let service = topology.index_at(place).map(|service| topology.at(service));
+        let load = u64::from(all[name]);
+        match (service.filter(|service| service.is_available()), role) {
+            (None, Role::Fixed) => absent.fixed += load,
+            (None, _) => absent.further += frozen[name],
+            (Some(service), Role::Fixed) => absent.further += load - service.limit(load),
+            (Some(_), _) => {}
+        }
+    }
+    Ok(absent)
 }
 
 /// Which bases a list freezes.

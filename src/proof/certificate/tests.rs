@@ -138,10 +138,11 @@ proptest! {
         let Instance { topology, mapping, .. } = &instance;
         let goal = Goal::Rebalance(instance.options());
         let (mapping, places) = mapping.located(topology);
-        let Ok(shares) = Shares::new(topology, mapping.digits(), goal.rules()) else {
+        let rules = goal.rules().in_force(topology, mapping.digits());
+        let Ok(bounds) = goal.bounds(&mapping, topology, rules, None) else {
             return Err(TestCaseError::reject("no shares"));
         };
-        let terms = Terms::new((&mapping, places), topology, &shares, &goal).unwrap();
+        let terms = Terms::new((&mapping, places), topology, &bounds, &goal).unwrap();
         prices.truncate(topology.services().len());
         let mut greedy = Greedy::new(&terms.caps, &terms.roles.open, &prices);
         let found = terms.base_totals(&mut greedy, &prices);

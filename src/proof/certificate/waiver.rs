@@ -6,6 +6,8 @@
 //! finds the cheapest of the largest sets. If this set is too small, some replicas *stay* that
 //! should leave.
 //!
+//! Such a base has no floors, and may exceed the bare caps. In a decommission, it waives no rule.
+//!
 //! Each set of waived rules is tried, and the one that leaves the fewest broken rules is used. Ties
 //! go to the set with the fewest rules, then to the first. Each of these counts as one broken rule:
 //! a replica that stays, a rule on domains that is waived or that fixed replicas break, and a wrong
@@ -27,7 +29,7 @@
 
 use std::collections::BTreeMap;
 
-use super::greedy::Priced;
+use super::greedy::{MinTerm, Priced};
 use super::terms::{Replicas, Terms};
 use crate::cluster::{Level, RuleSet, Topology};
 use crate::placement::RuleCaps;
@@ -87,13 +89,13 @@ pub(super) struct Waived {
     /// The number of replicas that stay although they should leave.
     pub(super) stay: usize,
     /// The rules that it waives.
-    rules: RuleSet,
+    pub(super) rules: RuleSet,
 }
 
 impl<'a> Waivers<'a> {
     pub(super) fn new(terms: &'a Terms<'a>, prices: &'a [i64]) -> Self {
         Self {
-            caps: &terms.by_rule,
+            caps: terms.by_rule,
             domains: Level::ALL.map(|level| domains(terms.topology, level)),
             width: terms.replicas.max(terms.mapping.width()),
             lists: BTreeMap::new(),
@@ -126,19 +128,37 @@ impl<'a> Waivers<'a> {
         results.min_by_key(broken_rules).expect("a base may stay as it is")
     }
 
+    /// The minimum term of a base that keeps all rules, but no floors or bare caps.
+    pub(super) fn without_floors(&mut self, before: &Replicas, to_place: usize) -> MinTerm {
+        let offers = self.offers(before, &[]);
+        self.take_offers(&mut before.fixed.clone(), &offers, to_place, (RuleSet::default(), &[]))
+    }
+
+    /// Adds up to `to_place` offers to the services `taken`, under a waiver and for these old places.
+    fn take_offers(
+        &self,
+        taken: &mut Vec<Place>,
+        offers: &[Priced],
+        to_place: usize,
+        (rules, old_places): (RuleSet, &[Place]),
+    ) -> MinTerm {
+        let mut term = MinTerm { cost: 0, placed: 0 };
+        for offer in offers {
+            if term.placed < to_place && self.allows(taken, offer.place, rules, old_places) {
+                taken.push(offer.place);
+                term.placed += 1;
+                term.cost += i128::from(offer.cost);
+            }
+        }
+        term
+    }
+
     /// The result for a base that waives these rules. `None` if it can't keep enough replicas.
     fn try_waiving(&self, case: &Case<'_>, rules: RuleSet) -> Option<Waived> {
         let before = case.before;
         let mut taken = before.fixed.clone();
-        let mut placed = 0;
-        let mut cost = 0;
-        for offer in &case.offers {
-            if placed < case.to_place && self.allows(&taken, offer.place, rules, &case.old_places) {
-                taken.push(offer.place);
-                placed += 1;
-                cost += i128::from(offer.cost);
-            }
-        }
+        let MinTerm { cost, placed } =
+            self.take_offers(&mut taken, &case.offers, case.to_place, (rules, &case.old_places));
 
         // The base must not fall below these numbers. Placed replicas count for both, since they
         // are up.
@@ -167,12 +187,12 @@ impl<'a> Waivers<'a> {
         Some(Waived { cost, placed, stay, rules })
     }
 
-    /// Whether a base with this result can have these services beside its fixed ones.
-    pub(super) fn allows_all(&self, before: &Replicas, waived: Waived, places: &[Place]) -> bool {
+    /// Whether a base that waives some rules can have these services with its fixed ones.
+    pub(super) fn allows_all(&self, before: &Replicas, waived: RuleSet, places: &[Place]) -> bool {
         let old_places = before.all_places();
         let mut taken = before.fixed.clone();
         for &place in places {
-            if !self.allows(&taken, place, waived.rules, &old_places) {
+            if !self.allows(&taken, place, waived, &old_places) {
                 return false;
             }
             taken.push(place);

@@ -54,7 +54,7 @@ use crate::check::{CheckOptions, CheckReport, DomainLoad};
 use crate::cluster::{Base, Level, Ratio, Rules, Service, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
-use crate::placement::{Band, DomainCaps, Shares};
+use crate::placement::{Band, Bounds, DomainCaps, Shares};
 use crate::planner::{RebalanceError, Task};
 use crate::proof::Goal;
 use crate::util::{WordError, read_word};
@@ -157,7 +157,9 @@ impl<'a> Context<'a> {
         options: &RebalanceOptions,
     ) -> Result<Self, RebalanceError> {
         let task = Task::new(mapping, topology, Goal::Rebalance(options.clone()))?;
-        let Task { mapping, topology: drained, shares, goal, .. } = task;
+        let Task {
+            mapping, topology: drained, bounds: Bounds { rules, shares, caps }, goal, ..
+        } = task;
         let Goal::Rebalance(options) = goal else { unreachable!("the goal is a rebalance") };
 
         let check_options =
@@ -173,8 +175,7 @@ impl<'a> Context<'a> {
         // In the task's topology, a drained service looks like any unavailable one.
         let states =
             topology.services().iter().map(|service| state_of(service, &options)).collect();
-        let rules = options.rules;
-        let caps = DomainCaps::new(&drained, rules, Some(&shares));
+        let rules = rules.to_rules();
         Ok(Self { mapping, topology: drained, rules, options, caps, shares, report, loads, states })
     }
 

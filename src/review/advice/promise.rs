@@ -47,6 +47,7 @@ impl Promise<'_> {
             Concern::NewDomain => {
                 new_check.count(BreachKind::Crowded) < old_check.count(BreachKind::Crowded)
             }
+            Concern::NoRoom => new.find(Concern::NoRoom).is_none(),
             Concern::Removals => new.plan.removals() == 0,
             Concern::Absent => case.empties_services(new),
             Concern::Limit => !new.plan.is_empty(),

@@ -162,8 +162,7 @@ impl Case<'_> {
     /// The same case with caps that keep all harmless losses harmless. `None` if the rules have too
     /// few replicas for this.
     fn as_tolerant_as_now(&self) -> Option<Self> {
-        // No option states bare caps.
-        let mut rules = self.in_force(self.options.rules).to_rules().without_bare_caps();
+        let mut rules = self.in_force(self.options.rules).to_rules();
         let mut topology = (*self.topology).clone();
         for harm in Harm::ALL {
             for level in Level::ALL {

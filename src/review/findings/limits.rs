@@ -1,4 +1,5 @@
-//! The maximum loads, holds and put locks that leave too little room under the caps of the bare cluster.
+//! The maximum loads, holds and put locks that leave too little room: for a repair, or under the caps of the
+//! bare cluster.
 
 use itertools::Itertools;
 
@@ -6,7 +7,7 @@ use super::caps::preventable_loss;
 use crate::cluster::Topology;
 use crate::placement::RulesInForce;
 use crate::review::case::Case;
-use crate::review::{Drawback, Proposal, Review, Setting};
+use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Limit {
@@ -44,6 +45,19 @@ impl Review {
             }
         }
     }
+}
+
+/// The warning if the maximum loads allow only the replacement of replicas that are down, or a part of it.
+pub(super) fn no_room(review: &Review) -> Option<Drawback> {
+    let shortfall = review.plan.shortfall()?;
+    let max_load = shortfall.max_load?;
+    let bases = shortfall.without_room.iter().copied();
+    let warning =
+        Drawback::about_bases(Concern::NoRoom, bases, "can't be repaired under the maximum loads");
+    let text = "the maximum loads leave room only to replace the replicas that are down";
+    let warning = warning.unwrap_or_else(|| Drawback::warning(Concern::NoRoom, text));
+    let effect = "is the smallest maximum that repairs all";
+    Some(warning.with_proposals([Proposal::new([Setting::MaxLoad(max_load)], effect)]))
 }
 
 impl Case<'_> {

@@ -35,6 +35,7 @@ impl Case<'_> {
         drawbacks.extend(self.warnings(review));
         let others = [
             warnings::waiting(blocked),
+            limits::no_room(review),
             self.costly_caps(review),
             self.unfinished(review),
             loads::peak(self.mapping, review),

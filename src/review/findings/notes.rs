@@ -52,11 +52,17 @@ impl Case<'_> {
         Some(note)
     }
 
-    /// Sites that are down and have replicas. Racks count too, if the plan is less safe.
+    /// Sites and racks that are down and have replicas. A rack with one such host counts only if the plan is
+    /// less safe.
     fn absent(&self, review: &Review) -> Option<Drawback> {
         let safety = &review.safety;
-        let finest = if safety.is_kept() { Level::Site } else { Level::Rack };
-        let mut names = self.down_domains(finest);
+        let mut names = self.down_domains(Level::Rack);
+        if safety.is_kept() {
+            let sites = self.down_domains(Level::Site);
+            names.retain(|name| {
+                sites.contains(name) || self.outages().any(|rack| rack.name() == name)
+            });
+        }
         names.retain(|name| self.load(&safety.check_before, slice::from_ref(name)) > 0);
         if names.is_empty() || self.wish.bases.is_some() {
             return None;

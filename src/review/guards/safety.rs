@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::decline::{Confined, Decline, State, ToleranceDrop, WorstLoss};
 use super::exposure::Exposure;
-use crate::check::{CheckOptions, CheckReport, Spread};
+use crate::check::{CheckOptions, CheckReport, Checker, Spread};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
@@ -99,24 +99,18 @@ impl Plan {
 
 impl Safety {
     pub(crate) fn new(before: State<'_>, after: State<'_>, options: &RebalanceOptions) -> Self {
-        let rules = options.rules;
-        let hold = &options.hold;
-        let check = CheckOptions::new(rules).tolerance(options.tolerance).examples(EXAMPLES);
-        let check_before = before.mapping.check_with_holds(before.topology, &check, hold);
-        let spread_before = before.mapping.spread_with_holds(before.topology, rules, hold);
+        let check =
+            CheckOptions::new(options.rules).tolerance(options.tolerance).examples(EXAMPLES);
+        let examine = |state: State<'_>| {
+            let checker = Checker::new(state.mapping, state.topology, &check, &options.hold);
+            (checker.spread(), checker.check())
+        };
+        let (spread_before, check_before) = examine(before);
 
         // An unchanged state needs no further passes over the table.
         let is_same = before.mapping == after.mapping && before.topology == after.topology;
-        let check_after = if is_same {
-            check_before.clone()
-        } else {
-            after.mapping.check_with_holds(after.topology, &check, hold)
-        };
-        let spread_after = if is_same {
-            spread_before.clone()
-        } else {
-            after.mapping.spread_with_holds(after.topology, rules, hold)
-        };
+        let (spread_after, check_after) =
+            if is_same { (spread_before.clone(), check_before.clone()) } else { examine(after) };
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);
         Self {
             losses,

@@ -49,7 +49,7 @@ fn the_json_of_a_plan_key_by_key() {
         let [site, rack, host, volume] = domains;
         format!(
             "{{\"breaches\":{{\"dead\":0,\"without_quorum\":0,\"missing\":0,\"short\":0,\"excess\":0,\"duplicate\":0,\"unknown\":0,\
-             \"unavailable\":0,\"too_close\":0,\"degradation\":0,\"crowded\":0}},\"examples\":{{}},\
+             \"unavailable\":0,\"too_close\":0,\"degradation\":0,\"crowded\":0,\"below_floor\":0}},\"examples\":{{}},\
              \"unsatisfiable\":null,\"outside_band\":0,\"domains_outside_band\":0,\
              \"tolerated\":{{\"site\":0,\"rack\":0,\"host\":0,\"volume\":0}},\"services\":[{}],\
              \"domains\":{{\"site\":[{site}],\"rack\":[{rack}],\"host\":[{host}],\

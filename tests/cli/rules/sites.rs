@@ -94,7 +94,7 @@ fn a_backup_site_that_becomes_vital_gets_a_note_with_its_cap() {
 #[test]
 fn the_error_names_the_smallest_maximum_load_that_fits() {
     let cluster = Cluster::new(&[("h", 6)], "");
-    for command in ["rebalance --down h0", "decommission h0"] {
+    for command in ["rebalance --drain h0", "decommission h0"] {
         let plan = |most: usize| {
             cluster.meta0(&format!("{command} --mapping old.json -o new.json --max-load {most}"))
         };
@@ -104,6 +104,23 @@ fn the_error_names_the_smallest_maximum_load_that_fits() {
         answer(&mut plan(smallest), 0);
         assert_eq!((0..6).map(|host| cluster.load(&format!("h{host}"))).max(), Some(smallest));
     }
+}
+
+#[test]
+fn a_dead_host_is_repaired_as_far_as_the_maximum_load_allows() {
+    let cluster = Cluster::new(&[("h", 6)], "");
+    let plan = |options: &str| {
+        cluster.meta0(&format!("rebalance --down h0 --mapping old.json -o new.json {options}"))
+    };
+    let report = answer(&mut plan("--max-load 153"), 0);
+    assert!(report.starts_with("PARTLY") && report.contains("hint: --max-load 154 "), "{report}");
+    assert_eq!(cluster.load("h0"), 768 - 5 * 153);
+    answer(&mut plan("--max-load 153 --strict"), 1);
+    answer(&mut plan("--max-load 154 --strict"), 0);
+    assert_eq!(cluster.load("h0"), 0);
+
+    let check = answer(&mut cluster.meta0("check --down h0 --mapping old.json --max-load 153"), 1);
+    assert!(check.contains("` plans as much of the repair as fits, with 125 moves"), "{check}");
 }
 
 #[test]

@@ -101,11 +101,16 @@ pub(crate) fn best(rules: Rules, fits: impl Fn(Rules) -> bool) -> Rules {
 
 /// Whether the replicas of so many bases have room under the stated caps.
 pub(crate) fn fits(topology: &Topology, bases: usize, rules: Rules, staying: &Staying) -> bool {
+    room(topology, bases, rules, staying) == bases * usize::from(rules.replicas())
+}
+
+/// The number of their replicas that have room.
+pub(crate) fn room(topology: &Topology, bases: usize, rules: Rules, staying: &Staying) -> usize {
     let unknown = staying.iter().filter(|(name, _)| topology.find(name).is_none());
     let services: Vec<_> = topology.services().iter().collect();
     let space = Space { named: NamedCaps::new(topology), bases, rules, staying };
     let room = space.room(&services, &Level::ALL) + unknown.map(|(_, load)| load).sum::<usize>();
-    room >= bases * usize::from(rules.replicas())
+    room.min(bases * usize::from(rules.replicas()))
 }
 
 struct Space<'a> {
@@ -154,4 +159,9 @@ fn tolerated(rules: Rules, level: Level) -> u16 {
 /// The smallest cap of a level and of those above it.
 pub(crate) fn most_in(rules: Rules, level: Level) -> usize {
     Level::ALL[..=level.index()].iter().map(|&outer| domains::cap(rules, outer)).min().unwrap()
+}
+
+/// The rules in which a level without a stated cap has none.
+pub(crate) fn without(topology: &Topology, rules: Rules) -> Rules {
+    best(following(topology, rules), |_| false)
 }

@@ -47,6 +47,25 @@ pub(crate) fn least(
     topology: &Topology,
     freedom: &Freedom<'_>,
 ) -> Option<Excess> {
+    let (rows, unplaced) = place(mapping, topology, freedom);
+    (unplaced == 0).then(|| of_rows(&rows, freedom.bare))
+}
+
+/// The fewest replicas that any plan leaves without a place.
+pub(crate) fn unplaced(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    freedom: &Freedom<'_>,
+) -> usize {
+    place(mapping, topology, freedom).1
+}
+
+/// The rows with as many replicas as fit, at the least excess, and the number of the other replicas.
+fn place<'a>(
+    mapping: &PrefixMapping,
+    topology: &'a Topology,
+    freedom: &Freedom<'a>,
+) -> (Vec<Vec<&'a Service>>, usize) {
     let staying = |(base, names): (Base, meta0::parts::ServicesOf<'_>)| {
         let names = names.filter(|name| (freedom.stays)(base, name));
         names.map(|name| domains::find(topology, name).unwrap()).collect_vec()
@@ -72,15 +91,13 @@ pub(crate) fn least(
         wanted += lacking;
     }
 
-    if graph.network.send(source, sink) < wanted {
-        return None;
-    }
+    let unplaced = wanted - graph.network.send(source, sink);
     for (arc, base, service) in graph.arcs {
         if graph.network.flow(arc) > 0 {
             rows[base].push(freedom.open[service]);
         }
     }
-    Some(of_rows(&rows, freedom.bare))
+    (rows, unplaced.try_into().unwrap())
 }
 
 struct Graph<'a> {

@@ -205,7 +205,8 @@ fn few_things_stop_a_repair() {
     let dead_host = || blocked(&["h0d0"]);
     assert!(!is_stopped(&dead_host()));
     assert!(is_stopped(&blocked(&["s0.r0"])), "a whole rack");
-    assert!(is_stopped(&blocked(&["h0d0", "h1d0"])), "bases would be restored");
+    assert!(!is_stopped(&blocked(&["h0d0", "h3d0"])), "some bases have no quorum");
+    assert!(!is_stopped(&dead_host().with_mark("a killed run", false)));
     assert!(is_stopped(&dead_host().with_mark("another run", true)));
 
     let mut planned = dead_host();
@@ -383,9 +384,9 @@ fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
     figures::quality("growths refused for the room", tally.refused_growths);
 }
 
-/// Under the caps in force, a base whose other replicas fill the only open rack has no room.
+/// Under the bare caps, a base whose other replicas fill the only open rack has no room.
 #[test]
-fn a_repair_replaces_what_a_rebalance_beside_put_locks_leaves_down() {
+fn put_locks_leave_no_replica_down() {
     live(420, &mut StdRng::seed_from_u64(420), &mut Tally::default());
 }
 

@@ -6,6 +6,7 @@ mod digits;
 mod holds;
 mod loads;
 mod regular;
+mod repairs;
 mod space;
 
 pub(crate) use loads::decommission_without_domain_bands;

@@ -21,7 +21,7 @@ use crate::notation::{
     self, decommissioning, filled, mapping, rebalancing, rules, topology, with_services,
 };
 use crate::oracle::{self, Restrictions};
-use crate::{domains, figures, judge};
+use crate::{default_caps, domains, figures, judge};
 
 /// The same topology with no maximum load below `floor`.
 fn raised(topology: &Topology, floor: u64) -> Topology {
@@ -134,40 +134,55 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
     let mut planned = 0;
     let mut refused = 0;
     let mut excused = 0;
-    for_all(500, satisfiable(Size::SMALL).with_max_loads().with_rare(&[19]), |instance, seed| {
-        let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let leavers = instance.leavers(seed);
-        let names = leavers.services.iter().map(String::as_str).collect_vec();
-        let bases = leavers.bases.as_deref();
-        let drained = if bases.is_none() { &names[..] } else { &[] };
-        let restrictions = Restrictions { drained, ..Restrictions::default() };
-        let options = leavers.options(*rules).tolerance(*tolerance);
-        let fits = |cluster: &Topology| {
-            oracle::least_decommission(mapping, cluster, *rules, *tolerance, &names, bases)
-                .is_some()
-        };
+    for_all(
+        500,
+        satisfiable(Size::SMALL).with_max_loads().with_rare(&[19, 45]),
+        |instance, seed| {
+            let Instance { topology, mapping, rules, tolerance, .. } = &instance;
+            let leavers = instance.leavers(seed);
+            let names = leavers.services.iter().map(String::as_str).collect_vec();
+            let bases = leavers.bases.as_deref();
+            let drained = if bases.is_none() { &names[..] } else { &[] };
+            let restrictions = Restrictions { drained, ..Restrictions::default() };
+            let options = leavers.options(*rules).tolerance(*tolerance);
+            let fits = |cluster: &Topology| {
+                let fits = |rules| {
+                    oracle::least_decommission(mapping, cluster, rules, *tolerance, &names, bases)
+                        .is_some()
+                };
+                // A replica that is down exceeds the default caps if it has to.
+                let is_repair = judge::has_down(mapping, topology, |name| names.contains(&name));
+                fits(*rules) || (is_repair && fits(default_caps::without(topology, *rules)))
+            };
 
-        for strategy in STRATEGIES {
-            match mapping.decommission(topology, &names, &options.clone().strategy(strategy)) {
-                Ok(plan) => {
-                    judge::assert_max_loads_kept(mapping, &mapping.apply(&plan).unwrap(), topology);
-                    planned += usize::from(!plan.is_empty());
+            for strategy in STRATEGIES {
+                match mapping.decommission(topology, &names, &options.clone().strategy(strategy)) {
+                    Ok(plan) => {
+                        judge::assert_max_loads_kept(
+                            mapping,
+                            &mapping.apply(&plan).unwrap(),
+                            topology,
+                        );
+                        planned += usize::from(!plan.is_empty());
+                    }
+                    // Only the other strategies may fail although there is room.
+                    Err(DecommissionError::Stranded { .. }) => {
+                        assert_ne!(strategy, Strategy::Optimal);
+                        assert!(fits(topology));
+                    }
+                    Err(DecommissionError::Unsatisfiable(error))
+                        if strategy == Strategy::Optimal =>
+                    {
+                        let Some(needed) = error.max_load else { continue };
+                        excused +=
+                            usize::from(lower_maximum_fits(&instance, restrictions, needed, fits));
+                        refused += 1;
+                    }
+                    Err(_) => assert!(!fits(topology)),
                 }
-                // Only the other strategies may fail although there is room.
-                Err(DecommissionError::Stranded { .. }) => {
-                    assert_ne!(strategy, Strategy::Optimal);
-                    assert!(fits(topology));
-                }
-                Err(DecommissionError::Unsatisfiable(error)) if strategy == Strategy::Optimal => {
-                    let Some(needed) = error.max_load else { continue };
-                    excused +=
-                        usize::from(lower_maximum_fits(&instance, restrictions, needed, fits));
-                    refused += 1;
-                }
-                Err(_) => assert!(!fits(topology)),
             }
-        }
-    });
+        },
+    );
     figures::quality("a lower maximum works too", excused);
     figures::coverage("planned", planned);
     figures::coverage("refused", refused);

@@ -4,6 +4,7 @@ mod bare_caps;
 mod max_load;
 mod put_locked;
 mod remedy;
+mod repairs;
 pub(crate) mod share;
 mod sites;
 mod spread;

@@ -9,6 +9,7 @@ use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, Service, Topology};
 use super::STRATEGIES;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
+use crate::judge;
 use crate::notation::{digits, filled, mapping, rebalancing, rules, show, topology};
 
 /// The addresses of the put-locked services, without the `excluded` ones.
@@ -33,7 +34,7 @@ fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
         assert_eq!(plan, held_by_name);
 
         let Ok(plan) = plan else { return };
-        assert!(plan.held().eq(held.iter().copied()));
+        assert!(plan.held().eq(held.iter().copied()) || judge::lacks_room(&plan));
         plan.verify(mapping, topology).unwrap();
         with_holds += u32::from(!held.is_empty());
     });

@@ -55,10 +55,10 @@ impl Case {
         bands::Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), &self.held)
     }
 
-    /// Reports take the even caps from the mapping after the plan, without a tolerance.
+    /// Reports take the even caps from the mapping after the plan.
     fn assert_crowding_is_reported(&self, Planned { plan, after }: &Planned) {
-        let Self { topology, mapping, rules, held, .. } = self;
-        let kept = bands::Kept::held(after, topology, (*rules, Tolerance::ZERO), held);
+        let Self { topology, mapping, rules, tolerance, held } = self;
+        let kept = bands::Kept::held(after, topology, (*rules, *tolerance), held);
         let even = EvenCaps::beside(topology, mapping.digits(), *rules, &kept);
         let safety = plan.safety(mapping, topology, &self.options(*rules)).unwrap();
         assert_eq!(safety.spread_after.crowded(), even.crowded(after));

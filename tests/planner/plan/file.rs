@@ -143,7 +143,7 @@ impl<'de> Visitor<'de> for KeyCollector {
 
 #[test]
 fn keys_are_written_in_a_fixed_order() {
-    let all_keys = "format command digits replicas min_dist level degradation at_most bare_caps \
+    let all_keys = "format command digits replicas min_dist level degradation at_most bare_caps floors \
         spread tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
         leaving bases strategy domain_bands max_moves max_moves_per_base renamed starting_empty \
         digest digest_after moves removals lower_bound minimal certificate waves";

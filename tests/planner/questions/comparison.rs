@@ -27,8 +27,8 @@ fn a_comparison_has_the_plans_of_both_rules() {
         assert_eq!(comparison.from.map(|outlook| outlook.plan), old_plan);
         refused += usize::from(old_plan.is_none());
 
-        // A review leaves out the bases that OpenIO can't move.
-        if !review.options.get_hold_bases().is_empty() {
+        // A review leaves out the bases that OpenIO can't move, and a repair those without room.
+        if !review.options.get_hold_bases().is_empty() || judge::lacks_room(&review.plan) {
             return;
         }
         judge::assert_valid_and_balanced(&review.after, topology, new_rules, *tolerance);

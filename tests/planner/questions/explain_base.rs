@@ -97,7 +97,10 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
             Ok(explained) => explained,
             // Held services can leave the others no room under their maximum loads.
             Err(error) => {
-                assert_eq!(mapping.rebalance(topology, &options), Err(error));
+                let plan = mapping.rebalance(topology, &options);
+                assert!(
+                    plan == Err(error) || plan.is_ok_and(|plan| crate::judge::lacks_room(&plan))
+                );
                 return;
             }
         };

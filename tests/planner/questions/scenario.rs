@@ -72,6 +72,10 @@ fn assert_keeps_guarantees(scenario: &Scenario, outcome: &Outcome) {
     let dead = mapping.dead_bases(scenario.topology());
     assert_eq!(outcome.report().dead(), dead.len() as u64);
 
+    if outcome.plans().iter().any(judge::lacks_room) {
+        return;
+    }
+
     // A base without a quorum has no master, so it can't only lose its extra replicas. Nor can it
     // be restored if one more replica makes no quorum.
     let mut excused = mapping.bases_without_quorum(scenario.topology());

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{Base, PrefixMapping, Service};
 
+use super::holds::gives_way;
 use super::unrestricted;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
@@ -148,9 +149,13 @@ fn assert_plan_is_optimal(
     let plan = mapping.rebalance(topology, &options);
 
     let remaining = &domains::drained(topology, drained.iter().copied());
-    let kept = bands::Kept::held(mapping, remaining, (*rules, *tolerance), held);
+    let kept = bands::Kept::rebalance(mapping, remaining, (*rules, *tolerance), held, &[]);
     if bands::shares_beside(remaining, mapping.digits(), *rules, &kept).is_none() {
-        assert!(plan.is_err(), "the rules can't be satisfied");
+        let restrictions = Restrictions { held, drained, held_bases: &[] };
+        assert!(
+            plan.ok().is_none_or(|plan| gives_way(&plan, instance, restrictions, None)),
+            "the rules can't be satisfied"
+        );
         return;
     }
 
@@ -163,6 +168,9 @@ fn assert_plan_is_optimal(
     let waived = |base: Base| ratings[base.index()].waived.clone();
     let least = oracle::least_waiving(mapping, topology, *rules, *tolerance, restrictions, &waived);
     let least = least.unwrap();
+    if plan.as_ref().is_ok_and(|plan| gives_way(plan, instance, restrictions, Some(&least))) {
+        return;
+    }
     assert_eq!(plan.is_err(), least.overloads, "{restrictions:?}");
     let Ok(plan) = plan else { return };
 
@@ -176,7 +184,7 @@ fn assert_plan_is_optimal(
         coverage.bases_without_room += usize::from(!best.waived.is_empty());
     }
 
-    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, &kept);
+    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, &least.kept);
     assert_eq!(distance, least.distance, "{restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     assert!(plan.is_minimal(), "{:?}", plan.lower_bound());

@@ -9,8 +9,8 @@ use super::{lettered, rebalanced, services_to_drain, unrestricted};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
 use crate::notation::{self, decommissioning, filled, mapping, rebalancing, rules, show, topology};
-use crate::oracle::{self, Restrictions};
-use crate::{bands, domains, figures};
+use crate::oracle::{self, Least, Restrictions};
+use crate::{domains, figures};
 
 fn restricted_options(instance: &Instance, restrictions: Restrictions<'_>) -> RebalanceOptions {
     let Restrictions { held, drained, held_bases } = restrictions;
@@ -22,10 +22,16 @@ fn restricted_options(instance: &Instance, restrictions: Restrictions<'_>) -> Re
 #[track_caller]
 pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restrictions<'_>) -> bool {
     let Instance { topology, mapping, rules, tolerance, .. } = instance;
-    let Restrictions { held, drained, .. } = restrictions;
+    let drained = restrictions.drained;
     let options = restricted_options(instance, restrictions);
     let plan = mapping.rebalance(topology, &options);
-    let Some(least) = oracle::least(mapping, topology, *rules, *tolerance, restrictions) else {
+    let least = oracle::least(mapping, topology, *rules, *tolerance, restrictions);
+    if let Ok(plan) = &plan
+        && gives_way(plan, instance, restrictions, least.as_ref())
+    {
+        return false;
+    }
+    let Some(least) = least else {
         assert!(plan.is_err(), "the rules can't be satisfied");
         return false;
     };
@@ -53,10 +59,42 @@ pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restriction
     }
     assert!(!least.overloads, "{restrictions:?}");
     let remaining = domains::drained(topology, drained.iter().copied());
-    let kept = bands::Kept::held(&before, &remaining, (*rules, *tolerance), held);
-    let distance = judge::distance_beside(&after, &remaining, *rules, *tolerance, &kept);
+    let distance = judge::distance_beside(&after, &remaining, *rules, *tolerance, &least.kept);
     assert_eq!(distance, least.distance, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
+    true
+}
+
+/// Whether a plan exceeds the default caps or leaves work, because maximum loads leave too little room. Panics
+/// unless a replica is down then, and the oracle has found no room either.
+#[track_caller]
+pub(crate) fn gives_way(
+    plan: &Plan,
+    instance: &Instance,
+    restrictions: Restrictions<'_>,
+    least: Option<&Least>,
+) -> bool {
+    let Instance { topology, mapping, rules, .. } = instance;
+    let remaining = domains::drained(topology, restrictions.drained.iter().copied());
+    let has_other_caps = |least: &Least| {
+        plan.rules().unwrap().to_rules()
+            != least.kept.in_force(&remaining, mapping.num_bases(), *rules)
+    };
+    if !judge::lacks_room(plan) && !least.is_some_and(has_other_caps) {
+        return false;
+    }
+    assert!(
+        least.is_none_or(|least| least.overloads || least.lacks_replacement),
+        "{restrictions:?}"
+    );
+    assert!(judge::has_down(mapping, topology, |name| !restrictions.held.contains(&name)));
+
+    let before = mapping.resolve(topology);
+    let after = mapping.apply(plan).unwrap().resolve(topology);
+    assert_holds_kept(plan, &before, &after, restrictions);
+    assert_no_replica_lost(instance, &before, &after);
+    judge::assert_max_loads_kept(&before, &after, topology);
+    assert!(plan.verify(mapping, topology).unwrap().is_minimal());
     true
 }
 

@@ -121,7 +121,8 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     let goal = plan.goal().unwrap();
     let Some(best_plan) = plan_without_limits(instance, goal) else { return };
     // After an edit of its goal, a plan can have other shares than a new one, as stored plans do.
-    let has_same_shares = ShareKind::of(plan) == ShareKind::of(&best_plan);
+    let has_same_shares =
+        ShareKind::of(plan) == ShareKind::of(&best_plan) && plan.rules() == best_plan.rules();
     if let Some(bound) = verified.lower_bound().filter(|_| has_same_shares) {
         assert!(bound <= best_plan.moves(), "{bound} is above {}", best_plan.moves());
     }
@@ -134,7 +135,10 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
         assert_valid_and_balanced(&after, &drained, goal.rules(), goal.tolerance());
     }
     let report = check(&after, &drained, goal);
-    assert_eq!(verified.report(), Some(&report));
+    // The rules of a goal leave a loosened level at its default, and a check knows no holds.
+    if Some(report.rules()) == plan.rules() {
+        assert_eq!(verified.report(), Some(&report));
+    }
     if !has_same_shares {
         return;
     }

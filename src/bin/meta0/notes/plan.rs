@@ -106,6 +106,7 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
         Concern::NewBases => "if these bases have had services, dump the mapping again",
         Concern::Waiting => "start the peer first, or repeat `meta0 plan run` when it is up",
         Concern::WithoutQuorum => "bring back one of their services, or add services",
+        Concern::NoRoom => "add services, or raise --max-load",
         Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
         Concern::LastCopies => {
             "if the services that are down can return, start them. Otherwise `meta0 plan run` needs \

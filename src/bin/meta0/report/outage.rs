@@ -8,7 +8,7 @@ use std::{env, fmt};
 use clap::{Arg, Args, Command};
 use meta0::parts::ServiceIndex;
 use meta0::reports::BreachKind;
-use meta0::review::Advice;
+use meta0::review::{Advice, Concern};
 use meta0::{CheckReport, Level, Service, Topology};
 
 use crate::args::InputArgs;
@@ -56,7 +56,9 @@ impl Outage {
     ) -> Vec<Hint> {
         let is_single = self.down.len() + self.unlisted.len() == 1;
         let pronoun = if is_single { "it" } else { "them" };
-        if state.unsatisfiable().is_some() {
+        let repairs_a_part =
+            repair.is_some_and(|repair| repair.review.find(Concern::NoRoom).is_some());
+        if state.unsatisfiable().is_some() && !repairs_a_part {
             let text = format!("bring {pronoun} back or add services: no plan can keep the rules");
             if is_single {
                 return vec![text.into()];
@@ -80,9 +82,9 @@ impl Outage {
         };
         let command = repair_command(warnings);
         let moves = plural(repair.review.plan.moves(), "move");
-        let text = format!(
-            "if {they_stay} {absent}, {first_step}`{command}` plans the repair, with {moves}"
-        );
+        let part = if repairs_a_part { "as much of the repair as fits" } else { "the repair" };
+        let text =
+            format!("if {they_stay} {absent}, {first_step}`{command}` plans {part}, with {moves}");
         // Without sizes, only the risks of a repair are worth a line.
         vec![priced_hint(text, repair).with_prices(risk_lines(&repair.risks))]
     }

@@ -147,7 +147,10 @@ fn loads_note(state: &CheckReport, plan: Option<&Plan>) -> Option<Note> {
     };
     let meanwhile = if plan.is_some() { " while services are away" } else { "" };
     let text = format!("the rules can't be satisfied{meanwhile}");
-    Some(mapping_note(text).because(proof.to_string()))
+    let note = mapping_note(text).because(proof.to_string());
+    // The warning of such a repair has the same cause.
+    let lacks_room = plan.and_then(Plan::shortfall).is_some_and(|left| left.max_load.is_some());
+    Some(if lacks_room { note.minor() } else { note })
 }
 
 /// The phrase for breaches that no other phrase covers.
@@ -168,6 +171,10 @@ fn invalid_phrases(state: &CheckReport, rules: Rules, new_cap: Option<&str>) -> 
         (BreachKind::Duplicate, "a service twice".to_owned()),
         (BreachKind::TooClose, "replicas too close together".to_owned()),
         (BreachKind::Crowded, "too many replicas in one domain".to_owned()),
+        (
+            BreachKind::BelowFloor,
+            "replicas closer together than the maximum loads require".to_owned(),
+        ),
         (BreachKind::Degradation, format!("no quorum after some loss of {lost}")),
     ];
     let mut phrases = Vec::new();

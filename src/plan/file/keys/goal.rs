@@ -3,6 +3,7 @@
 use super::{Command, Keys, StrategyName, base_set, base_set_unless_empty, take, to_bases};
 use crate::cluster::{AtMost, Digits, Level, Rules, RulesError, RulesObject};
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
+use crate::placement::RulesInForce;
 use crate::plan::file::PlanFileError;
 use crate::plan::file::values::{Fraction, LevelName, Name, Object, Set};
 use crate::plan::{Origin, Proof};
@@ -15,18 +16,21 @@ struct GoalServices {
 }
 
 impl Keys {
-    /// Sets the keys of a goal, and returns its command.
-    pub(super) fn set_goal(&mut self, goal: &Goal, proof: Option<&Proof>) -> Command {
-        let rules = RulesObject::from(goal.rules());
+    pub(super) fn set_rules(&mut self, in_force: RulesInForce) {
+        let rules = RulesObject::from(in_force);
         self.replicas = Some(rules.replicas);
         self.min_dist = Some(rules.min_dist);
         self.level = rules.level.map(LevelName);
         self.degradation = Some(rules.degradation);
         self.at_most = Some(Object(rules.at_most));
         self.bare_caps = (!rules.bare_caps.is_empty()).then_some(Object(rules.bare_caps));
+        self.floors = in_force.has_floors().then_some(true);
         self.spread = rules.spread.then_some(true);
-        self.tolerance = Some(Fraction(goal.tolerance()));
+    }
 
+    /// Sets the other keys of a goal, and returns its command.
+    pub(super) fn set_goal(&mut self, goal: &Goal, proof: Option<&Proof>) -> Command {
+        self.tolerance = Some(Fraction(goal.tolerance()));
         match goal {
             Goal::Rebalance(options) => {
                 self.drained = Some(name_set(&options.drain));
@@ -60,22 +64,25 @@ impl Keys {
         }
     }
 
+    /// The origin of the plan, and the rules of its goal.
     pub(super) fn origin(
         &mut self,
         command: Command,
         digits: Digits,
-    ) -> Result<Origin, PlanFileError> {
-        let goal = match command {
-            Command::Rebalance => Goal::Rebalance(self.rebalance(digits)?),
-            Command::Decommission => self.decommission(digits)?,
-            Command::Diff => return Ok(Origin::Diff),
-            Command::Undo => return Ok(Origin::Undo),
-            Command::Part => return Ok(Origin::Part),
+    ) -> Result<(Origin, Option<RulesInForce>), PlanFileError> {
+        let read_goal = match command {
+            Command::Rebalance => Self::rebalance,
+            Command::Decommission => Self::decommission,
+            Command::Diff => return Ok((Origin::Diff, None)),
+            Command::Undo => return Ok((Origin::Undo, None)),
+            Command::Part => return Ok((Origin::Part, None)),
         };
-        Ok(Origin::Goal(Box::new(goal)))
+        let rules = self.rules()?;
+        let goal = read_goal(self, rules.for_goal(), digits)?;
+        Ok((Origin::Goal(Box::new(goal)), Some(rules)))
     }
 
-    fn rules(&mut self) -> Result<Rules, PlanFileError> {
+    fn rules(&mut self) -> Result<RulesInForce, PlanFileError> {
         let rules = RulesObject {
             replicas: take!(self.replicas)?,
             min_dist: take!(self.min_dist)?,
@@ -87,17 +94,18 @@ impl Keys {
         };
         let invalid = |error: RulesError| PlanFileError::new(error.key(), error.to_string());
         // A plan means the caps that it has. Nothing is derived for it.
-        let rules = rules.try_into().map(Rules::without_default_caps).map_err(invalid)?;
+        let rules = rules.try_into().map(RulesInForce::stated).map_err(invalid)?;
 
         let Some(Object(bare_caps)) = self.bare_caps.take() else { return Ok(rules) };
         for (level, cap) in Level::ALL.into_iter().zip(bare_caps.by_level()) {
-            let in_force = rules.most_in(level);
+            let in_force = rules.to_rules().most_in(level);
             if cap.is_some_and(|cap| cap == 0 || cap >= in_force) {
                 let message = format!("expected a cap above 0 and below {level}={in_force}");
                 return Err(PlanFileError::new("bare_caps", message));
             }
         }
-        Ok(rules.with_bare_caps(bare_caps.by_level()))
+        let rules = rules.with_bare_caps(bare_caps.by_level());
+        Ok(if self.floors.take() == Some(true) { rules } else { rules.without_floors() })
     }
 
     fn services(&mut self) -> Result<GoalServices, PlanFileError> {
@@ -110,9 +118,8 @@ impl Keys {
         Ok(GoalServices { drained, held })
     }
 
-    fn rebalance(&mut self, digits: Digits) -> Result<RebalanceOptions, PlanFileError> {
+    fn rebalance(&mut self, rules: Rules, digits: Digits) -> Result<Goal, PlanFileError> {
         let GoalServices { drained, held } = self.services()?;
-        let rules = self.rules()?;
         let Fraction(tolerance) = take!(self.tolerance)?;
         let held_bases = match self.held_bases.take() {
             Some(prefixes) => to_bases(prefixes, "held_bases", digits)?,
@@ -128,11 +135,10 @@ impl Keys {
         if let Some(limit) = self.max_moves_per_base.take() {
             options = options.max_moves_per_base(limit);
         }
-        Ok(options)
+        Ok(Goal::Rebalance(options))
     }
 
-    fn decommission(&mut self, digits: Digits) -> Result<Goal, PlanFileError> {
-        let rules = self.rules()?;
+    fn decommission(&mut self, rules: Rules, digits: Digits) -> Result<Goal, PlanFileError> {
         let Fraction(tolerance) = take!(self.tolerance)?;
         let GoalServices { drained, held } = self.services()?;
         let leaving = self.leaving.take().map_or_else(|| drained.clone(), to_names);

@@ -15,7 +15,7 @@ use super::values::{
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix};
 use crate::mapping::Alias;
-use crate::placement::ShareKind;
+use crate::placement::{RulesInForce, ShareKind};
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, CountedBands};
@@ -51,6 +51,7 @@ keys! {
     degradation: u16,
     at_most: Object<AtMost>,
     bare_caps: Object<AtMost>,
+    floors: bool,
     spread: bool,
     tolerance: Fraction,
     weight: ByName<Weight>,
@@ -168,6 +169,9 @@ impl Keys {
             minimal: Some(plan.is_minimal()),
             ..Self::default()
         };
+        if let Some(rules) = plan.rules() {
+            keys.set_rules(rules);
+        }
         keys.command = Some(match &plan.origin {
             Origin::Goal(goal) => keys.set_goal(goal, plan.proof.as_deref()),
             Origin::Diff => Command::Diff,
@@ -185,12 +189,9 @@ impl Keys {
 
         // Reading the goal takes its keys, among them the strategy.
         let has_strategy = self.strategy.is_some();
-        let origin = self.origin(command, digits)?;
+        let (origin, rules) = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
-        let settings = match &origin {
-            Origin::Goal(_) => self.settings(),
-            Origin::Diff | Origin::Undo | Origin::Part => Settings::NONE,
-        };
+        let settings = rules.map_or(Settings::NONE, |rules| self.settings(rules));
         let bands = self.counted_bands(command);
         self.check_unused_keys(command)?;
         let needs_proof = has_goal && !has_strategy;
@@ -219,12 +220,13 @@ impl Keys {
         aliases.into_iter().map(|(Name(id), Name(address))| (id, address)).collect()
     }
 
-    fn settings(&mut self) -> Settings {
+    fn settings(&mut self, rules: RulesInForce) -> Settings {
         let weights = ByName::take(&mut self.weight);
         Settings {
             weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
+            rules: Some(rules),
             shares: match (self.counts_held.take(), self.capped_shares.take()) {
                 (Some(true), Some(true)) => ShareKind::HeldAndCapped,
                 (Some(true), _) => ShareKind::Held,

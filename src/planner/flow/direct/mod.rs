@@ -5,7 +5,7 @@
 //! makes such changes in passes over the table, without the bases by service. The search does the
 //! rest.
 //!
-//! All these changes keep the even caps and the [floors](crate::planner::caps::Floors). Bases that
+//! All these changes keep the even caps and the [floors](crate::planner::caps::EvenFloors). Bases that
 //! are crowded or below a floor move first. Other bases, except [waiting](super::waiting) ones, and
 //! all new services are drawn at random.
 //! A replica leaves its site only if the spread needs this, or if its site has too many replicas

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::domains::{DomainExcess, Gap, Sites};
 use super::receivers::{Move, Receivers};
-use crate::planner::caps::{CappedDomain, Caps, Floors, Tier};
+use crate::planner::caps::{CappedDomain, Caps, EvenFloors, Tier};
 use crate::planner::flow::bases::{Bases, Changed, Short};
 use crate::planner::flow::random::Random;
 use crate::planner::flow::solver::Mixing;
@@ -46,7 +46,7 @@ pub(super) struct Mover<'s, const WIDTH: usize> {
     /// The excess of each node of the load tree.
     excess: &'s mut [i64],
     even: &'s Caps,
-    floors: &'s [Floors],
+    floors: &'s [EvenFloors],
     /// The excess of the domains, for each level with floors.
     levels: Vec<DomainExcess<'s>>,
     /// `None` if copies between sites don't matter.
@@ -64,7 +64,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         bases: &'s mut Bases<'_>,
         excess: &'s mut [i64],
         even: &'s Caps,
-        floors: &'s [Floors],
+        floors: &'s [EvenFloors],
         sites: Option<Sites<'s>>,
         receivers: Receivers,
         optional: &OptionalMoves,
@@ -111,7 +111,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         if !self.floors.is_empty() {
             self.fill_each(short, |mover, gap| {
                 let row = &mover.rows[mover.cells(gap.base)];
-                let Some(goal) = Floors::lacking(mover.floors, row) else { return false };
+                let Some(goal) = EvenFloors::lacking(mover.floors, row) else { return false };
                 mover.fill(gap, |_, to| goal.has(to))
             });
         }
@@ -192,7 +192,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         let is_crowded = |place| self.even.is_crowded(row, place);
         let Some(cell) = most_overloaded(row, self.excess, is_crowded) else { return false };
         // If the base is also below a floor, one move can repair both.
-        if let Some(goal) = Floors::lacking(self.floors, row)
+        if let Some(goal) = EvenFloors::lacking(self.floors, row)
             && self.move_into(base, cell, goal)
         {
             return true;
@@ -203,8 +203,8 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     /// Moves a replica into a domain where the base is below the floor. Returns whether it could.
     fn move_to_floor(&mut self, base: usize) -> bool {
         let row = &self.rows[self.cells(base)];
-        let Some(goal) = Floors::lacking(self.floors, row) else { return false };
-        let cell = Floors::cell_for(self.floors, row, goal, |may_leave| {
+        let Some(goal) = EvenFloors::lacking(self.floors, row) else { return false };
+        let cell = EvenFloors::cell_for(self.floors, row, goal, |may_leave| {
             most_overloaded(row, self.excess, may_leave)
         });
         let Some(cell) = cell else { return false };
@@ -215,7 +215,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     fn move_into(&mut self, base: usize, cell: usize, goal: CappedDomain) -> bool {
         let row = &self.rows[self.cells(base)];
         let from = row[cell];
-        let confining = Floors::confining(self.floors, row, from);
+        let confining = EvenFloors::confining(self.floors, row, from);
         let fits =
             |to| goal.has(to) && confining.has(to) && self.even.allows_replacing(row, from, to);
 
@@ -242,7 +242,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     pub(super) fn leave_sites_to_floors(&mut self) {
         let intervals = |tier: &'s Tier| tier.all().map(CappedDomain::interval);
         let is_of_sites =
-            |level: &'s Floors| intervals(&level.domains).eq(intervals(&self.even.sites));
+            |level: &'s EvenFloors| intervals(&level.domains).eq(intervals(&self.even.sites));
         if self.floors.iter().any(is_of_sites) {
             self.sites = None;
         }
@@ -279,7 +279,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         };
 
         let from = row[cell];
-        let confining = Floors::confining(self.floors, row, from);
+        let confining = EvenFloors::confining(self.floors, row, from);
         let fits = |to| {
             confining.has(to)
                 && !domain.has(to)
@@ -364,7 +364,8 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                     && self.levels.iter().all(|level| level.allows_in_row(row, from, to))
                     && Self::is_economical(sites, from, to)
             };
-            most_overloaded(row, self.excess, may_leave)
+            let cell = most_overloaded(row, self.excess, may_leave)?;
+            self.even.keeps_floors(row, row[cell], to).then_some(cell)
         };
         let mut drawn = None;
         if HAS_SITES && let Some(sender) = draw_overloaded(row, self.excess, random) {

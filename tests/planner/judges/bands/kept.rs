@@ -17,14 +17,21 @@ pub(crate) type BareCaps = BTreeMap<Level, usize>;
 pub(crate) struct Kept {
     /// The number of *absent* replicas: a plan leaves them on unavailable or unknown services.
     pub(super) absent: usize,
+    /// The further replicas that need no room if the maximum loads are too small: those of held bases on such
+    /// services, and those that have to stay above a maximum load.
+    pub(super) further: usize,
+    /// Whether the floors leave no room under the maximum loads.
+    pub(crate) drops_floors: bool,
     /// The load of each held service, by address or by an unknown name.
     pub(super) held: BTreeMap<String, usize>,
+    /// The same names, also if their loads don't count.
+    pub(super) closed: BTreeSet<String>,
     /// Whether the even caps of the cluster without the hold limit the shares.
     pub(super) is_capped: bool,
 
     /// The loads that count for the default caps, whether they change the shares or not.
     pub(super) staying: Staying,
-    /// For a decommission, the replicas that stay in each base which needs room.
+    /// The replicas that stay in each base which needs room.
     pub(super) rows: BTreeSet<Staying>,
 }
 
@@ -63,7 +70,9 @@ impl Kept {
         let all = mapping.digits().bases().collect_vec();
         let rows = all.iter().copied().filter(is_freed).map(|base| staying(&[base])).collect();
         let absent = Self::absent(&mapping, &remaining, |name| !is_leaving(name));
-        let kept = Self { staying: staying(&all), rows, ..absent };
+        let is_frozen = |base: Base| bases.is_some_and(|bases| !bases.contains(&base));
+        let further = further(&mapping, &remaining, |name| !is_leaving(name), is_frozen);
+        let kept = Self { staying: staying(&all), rows, further, ..absent };
         if kept.bare_caps(&remaining, all.len(), rules).is_empty() {
             return kept;
         }
@@ -78,18 +87,28 @@ impl Kept {
 
     /// The rules with all caps stated. Drained services must be unavailable.
     pub(crate) fn in_force(&self, topology: &Topology, bases: usize, rules: Rules) -> Rules {
-        default_caps::best(default_caps::following(topology, rules), |rules| {
-            default_caps::fits(topology, bases, rules, &self.staying)
-                && self.rows.iter().all(|row| default_caps::fits(topology, 1, rules, row))
+        let rules = default_caps::following(topology, rules);
+        let room = |rules, row| default_caps::room(topology, 1, rules, row);
+        default_caps::best(rules, |capped| {
+            default_caps::fits(topology, bases, capped, &self.staying)
+                && self.rows.iter().all(|row| room(capped, row) == room(rules, row))
         })
+    }
+
+    /// Whether a service keeps its replicas, and gets no others.
+    pub(crate) fn holds(&self, service: &Service) -> bool {
+        self.closed.contains(service.address())
+    }
+
+    /// Whether all replicas may move.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.staying.is_empty() && self.rows.is_empty()
     }
 
     /// The bare caps that are tighter than those in force.
     pub(crate) fn bare_caps(&self, topology: &Topology, bases: usize, rules: Rules) -> BareCaps {
         if default_caps::are_stated(rules) {
-            // The rules of a goal state them too.
-            let json = serde_json::to_value(rules).unwrap();
-            return serde_json::from_value(json["bare_caps"].clone()).unwrap_or_default();
+            return BareCaps::new();
         }
         let in_force = self.in_force(topology, bases, rules);
         let bare = default_caps::bare(topology, bases, rules, &self.staying);
@@ -126,22 +145,63 @@ impl Kept {
             let leaving = services.iter().map(String::as_str).collect_vec();
             return Self::decommission(mapping, topology, given, &leaving, options.get_bases());
         }
-        Self::held(mapping, &domains::drained(topology, plan.drained()), given, plan.held())
+        let Goal::Rebalance(options) = goal else { panic!("an unknown goal") };
+        let remaining = domains::drained(topology, plan.drained());
+        Self::rebalance(mapping, &remaining, given, plan.held(), options.get_hold_bases())
     }
 
-    /// For a rebalance that holds some services. They don't count if nothing has to move.
+    /// For a rebalance that holds some services and bases. Its caps leave room for the replicas that are down.
+    pub(crate) fn rebalance(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        given: (Rules, Tolerance),
+        held: impl IntoIterator<Item: AsRef<str>>,
+        held_bases: &[Base],
+    ) -> Self {
+        let mapping = &mapping.resolve(topology);
+        let (mut kept, held) = Self::with_loads(mapping, topology, held);
+        kept.further = further(
+            mapping,
+            topology,
+            |name| held.contains(name),
+            |base| held_bases.contains(&base),
+        );
+        let is_lost = |name| {
+            !held.contains(name) && !domains::find(topology, name).is_some_and(Service::is_up)
+        };
+        for (base, row) in mapping {
+            if !held.is_empty() && !held_bases.contains(&base) && row.clone().any(is_lost) {
+                let load =
+                    |name: &String| (name.clone(), usize::from(row.clone().contains(&**name)));
+                kept.rows.insert(kept.staying.keys().map(load).collect());
+            }
+        }
+        kept.holding(mapping, topology, given, held)
+    }
+
+    /// For a check in which some services are held. They don't count if nothing has to move.
     pub(crate) fn held(
         mapping: &PrefixMapping,
         topology: &Topology,
         (rules, tolerance): (Rules, Tolerance),
         held: impl IntoIterator<Item: AsRef<str>>,
     ) -> Self {
+        let (kept, held) = Self::with_loads(mapping, topology, held);
+        kept.holding(mapping, topology, (rules, tolerance), held)
+    }
+
+    /// The loads of some held services, and their addresses.
+    fn with_loads(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        held: impl IntoIterator<Item: AsRef<str>>,
+    ) -> (Self, BTreeSet<String>) {
         let address =
             |name: &str| domains::find(topology, name).map_or(name, Service::address).to_owned();
         let held: BTreeSet<_> = held.into_iter().map(|name| address(name.as_ref())).collect();
         let mut kept = Self::absent(mapping, topology, |name| held.contains(name));
         kept.staying = default_caps::held(mapping, topology, held.iter().map(String::as_str));
-        kept.holding(mapping, topology, (rules, tolerance), held)
+        (kept, held)
     }
 
     /// Counts some addresses with their loads, unless nothing has to move.
@@ -152,7 +212,7 @@ impl Kept {
         (rules, tolerance): (Rules, Tolerance),
         held: BTreeSet<String>,
     ) -> Self {
-        let mut kept = self;
+        let mut kept = Self { closed: held.clone(), ..self };
         if held.is_empty() {
             return kept;
         }
@@ -174,4 +234,24 @@ impl Kept {
         }
         kept
     }
+}
+
+/// Counts [`Kept::further`]. `stays` says whether a plan leaves the replicas of a service in place.
+fn further(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    stays: impl Fn(&str) -> bool,
+    is_frozen: impl Fn(Base) -> bool,
+) -> usize {
+    let of_name = |name: &str| {
+        let bases = mapping.managed_bases(name).unique();
+        match domains::find(topology, name).filter(|service| domains::is_available(service)) {
+            Some(service) if stays(name) => service
+                .max_load()
+                .map_or(0, |max_load| bases.count().saturating_sub(max_load.get() as usize)),
+            None if !stays(name) => bases.filter(|&base| is_frozen(base)).count(),
+            _ => 0,
+        }
+    };
+    mapping.names().map(of_name).sum()
 }

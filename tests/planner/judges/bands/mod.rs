@@ -85,10 +85,10 @@ impl Bands {
         let band_of_domain = |domain: &Domain| {
             let members = topology.members(domain).iter();
             let share = members.map(|member| share_of(&topology.services()[member.index()])).sum();
-            band_around(
-                share,
-                if bare.contains_key(&domain.level()) { Exact::ZERO } else { tolerance },
-            )
+            let is_exact = |&level: &Level| {
+                level == domain.level() || (level > domain.level() && !kept.drops_floors)
+            };
+            band_around(share, if bare.keys().any(is_exact) { Exact::ZERO } else { tolerance })
         };
         let domains =
             Level::ALL.map(|level| topology.domains(level).iter().map(band_of_domain).collect());

@@ -47,7 +47,15 @@ fn shares_under<'a>(
     kept: &Kept,
 ) -> Option<BTreeMap<&'a str, Exact>> {
     let room = Room::new(topology, rules, digits.count());
-    let mut total = replicas_to_share(topology, digits.count(), rules, kept.absent);
+    let mut absent = kept.absent;
+    let mut total = replicas_to_share(topology, digits.count(), rules, absent);
+    let room_under_caps =
+        digits.count() * Room::new(topology, rules, 1).of_cluster(topology.services());
+    // Only the maximum loads are too small.
+    if room.of_cluster(topology.services()) < total && total <= room_under_caps {
+        absent += kept.further;
+        total = replicas_to_share(topology, digits.count(), rules, absent);
+    }
     if room.members(topology.services()).is_empty() || room.of_cluster(topology.services()) < total
     {
         return None;
@@ -58,7 +66,7 @@ fn shares_under<'a>(
     if !kept.held.is_empty() {
         let held: usize = kept.held.values().sum();
         let present = room.held(&domains::available(topology.services()));
-        let elsewhere = if is_roomy { held - present } else { kept.absent.max(held - present) };
+        let elsewhere = if is_roomy { held - present } else { absent.max(held - present) };
         let rest =
             (digits.count() * usize::from(rules.replicas())).saturating_sub(present + elsewhere);
         total = (room.held(&available) + rest).min(room.of_cluster(topology.services()));

@@ -22,7 +22,10 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     let topology = &domains::drained(topology, drained.iter().copied());
     let before = &mapping.resolve(topology);
     Bands::new(topology, before.digits(), *rules, *tolerance)?;
-    let kept = bands::Kept::held(before, topology, (*rules, *tolerance), held);
+    let kept = bands::Kept::rebalance(before, topology, (*rules, *tolerance), held, held_bases);
+    if has_floors(&kept, topology, instance) && !(held.is_empty() && held_bases.is_empty()) {
+        return None;
+    }
     let caps = Caps::beside(topology, before.digits(), *rules, [], &kept);
     let bands = Bands::beside(topology, before.digits(), *rules, *tolerance, &kept)?;
 
@@ -44,6 +47,11 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     Some(choices.best(&bands, &by_base))
 }
 
+/// The search knows floors only if all replicas may move.
+fn has_floors(kept: &bands::Kept, topology: &meta0::Topology, instance: &Instance) -> bool {
+    !kept.bare_caps(topology, instance.mapping.num_bases(), instance.rules).is_empty()
+}
+
 /// What the search finds out about a decommission.
 enum Decommission {
     TooMuchToTry,
@@ -62,7 +70,10 @@ fn best_decommission(
         Some(_) => topology.clone(),
         None => domains::drained(topology, leaving.iter().copied()),
     };
-    let kept = bands::Kept::absent(before, &remaining, |name| !leaving.contains(&name));
+    let kept = bands::Kept::decommission(before, topology, (*rules, *tolerance), leaving, bases);
+    if has_floors(&kept, &remaining, instance) {
+        return Decommission::TooMuchToTry;
+    }
     let caps = Caps::beside(&remaining, before.digits(), *rules, [], &kept);
 
     let is_open = |service: &Service| !leaving.contains(&service.address());

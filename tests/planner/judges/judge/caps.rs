@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use meta0::{Digits, Level, Rules, Service, Topology};
 
+use super::Floors;
 use crate::bands::{self, Exact, Kept};
 use crate::domains::{self, NamedCaps, count_near};
 
@@ -25,6 +26,8 @@ impl Rule {
 pub(crate) struct Caps<'a> {
     pub(crate) topology: &'a Topology,
     pub(crate) rules: Rules,
+    /// They decide on validity only if all replicas may move. Otherwise a base may lack room for them.
+    pub(crate) floors: Floors,
     named: NamedCaps<'a>,
     /// Empty without the rule `spread`.
     even: Vec<EvenCap<'a>>,
@@ -64,8 +67,20 @@ impl<'a> Caps<'a> {
     ) -> Self {
         let remaining = domains::drained(topology, drained);
         let in_force = kept.in_force(&remaining, digits.count(), rules);
-        let mut caps =
-            Self { topology, rules: in_force, named: NamedCaps::new(topology), even: Vec::new() };
+        let floors = if kept.is_empty()
+            && remaining.services().iter().any(|service| service.max_load().is_some())
+        {
+            Floors::new(&remaining, digits, rules, kept)
+        } else {
+            Floors::default()
+        };
+        let mut caps = Self {
+            topology,
+            floors,
+            rules: in_force,
+            named: NamedCaps::new(topology),
+            even: Vec::new(),
+        };
         if !rules.is_spread() {
             return caps;
         }

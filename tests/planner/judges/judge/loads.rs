@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use meta0::{PrefixMapping, Rules, Tolerance, Topology};
+use meta0::{Plan, PrefixMapping, Rules, Tolerance, Topology};
 
 use crate::bands::{Bands, Distance, Kept};
+use crate::domains;
 
 /// The number of bases on each service, in the order of the topology.
 pub(crate) fn loads(mapping: &PrefixMapping, topology: &Topology) -> Vec<u64> {
@@ -87,6 +88,21 @@ pub(crate) fn overload(allowed: &[u64], loads: &[u64], topology: &Topology) -> u
         }
     }
     overload
+}
+
+/// Whether a plan says that the maximum loads allow only a repair. `placement::repairs` judges such plans.
+pub(crate) fn lacks_room(plan: &Plan) -> bool {
+    plan.shortfall().is_some_and(|left| left.max_load.is_some())
+}
+
+/// Whether a mapping has replicas on a service that is down or unknown, and passes a test.
+pub(crate) fn has_down(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    is_counted: impl Fn(&str) -> bool,
+) -> bool {
+    let is_down = |name: &str| !domains::find(topology, name).is_some_and(meta0::Service::is_up);
+    mapping.resolve(topology).names().any(|name| is_down(name) && is_counted(name))
 }
 
 #[cfg(test)]

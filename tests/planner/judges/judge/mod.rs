@@ -1,6 +1,7 @@
 //! Checks a mapping against the definitions of the rules, base by base.
 
 mod caps;
+mod floors;
 mod loads;
 mod standing;
 
@@ -8,9 +9,10 @@ use itertools::Itertools;
 use meta0::{Base, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 pub(crate) use self::caps::{Caps, Rule, crowded_by};
+pub(crate) use self::floors::Floors;
 pub(crate) use self::loads::{
-    assert_max_loads_kept, distance_beside, distance_from_bands, has_max_loads, loads,
-    moves_between, overload,
+    assert_max_loads_kept, distance_beside, distance_from_bands, has_down, has_max_loads,
+    lacks_room, loads, moves_between, overload,
 };
 pub(crate) use self::standing::Standing;
 use crate::bands::Distance;
@@ -54,7 +56,12 @@ pub(crate) fn judge_base(
     if replicas != usize::from(caps.rules.replicas()) {
         return Err(format!("has {replicas} replicas"));
     }
-    judge_row(mapping.services_of(base), caps)
+    judge_row(mapping.services_of(base), caps)?;
+    let services = mapping.services_of(base).filter_map(|name| domains::find(caps.topology, name));
+    if caps.floors.is_missed(&services.collect_vec(), caps.topology) {
+        return Err("misses a floor".to_owned());
+    }
+    Ok(())
 }
 
 /// Checks a base with these names against all rules except the number of replicas.
@@ -88,6 +95,9 @@ pub(crate) fn judge_services(services: &[&Service], caps: &Caps<'_>) -> Result<(
                 return Err(format!("has {replicas} replicas in one {level}, not {cap} or fewer"));
             }
         }
+    }
+    if caps.floors.is_exceeded(services, caps.topology) {
+        return Err("exceeds a bare cap".to_owned());
     }
     Ok(())
 }

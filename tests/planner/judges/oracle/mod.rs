@@ -11,7 +11,7 @@ use meta0::{Base, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use self::task::{Costs, FurtherCap, NO_FURTHER_CAP, Task};
 use crate::bands::{self, Bands, Distance};
-use crate::judge::{self, Caps, Rule, Standing};
+use crate::judge::{self, Caps, Floors, Rule, Standing};
 use crate::{domains, notation};
 
 /// Within the maximum loads, a rebalance minimizes these three in this order: each cost outweighs
@@ -34,6 +34,8 @@ pub(crate) struct Least {
     pub(crate) lacks_replacement: bool,
     /// Whether the replicas that may move have no room under the maximum loads.
     pub(crate) overloads: bool,
+    /// What decides on the bands of this result.
+    pub(crate) kept: bands::Kept,
 }
 
 /// What a rebalance may not do.
@@ -111,11 +113,23 @@ struct Rebalance<'a> {
 
 impl Rebalance<'_> {
     fn solve(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<Least> {
+        let least = self.solve_with(mapping, topology, false)?;
+        if least.overloads { self.solve_with(mapping, topology, true) } else { Some(least) }
+    }
+
+    fn solve_with(
+        &self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        drops_floors: bool,
+    ) -> Option<Least> {
         let Restrictions { held, drained, held_bases } = self.restrictions;
         let topology = &domains::drained(topology, drained.iter().copied());
         let before = &mapping.resolve(topology);
         let held = addresses(topology, held);
-        let kept = bands::Kept::held(before, topology, (self.rules, self.tolerance), &held);
+        let given = (self.rules, self.tolerance);
+        let mut kept = bands::Kept::rebalance(before, topology, given, &held, held_bases);
+        kept.drops_floors = drops_floors;
         let bands = Bands::beside(topology, before.digits(), self.rules, self.tolerance, &kept)?;
         let caps = Caps::beside(topology, before.digits(), self.rules, [], &kept);
 
@@ -124,6 +138,7 @@ impl Rebalance<'_> {
         let mut task = Task::new(before, &caps, keeps);
         task.open.retain(|index| !held.contains(topology.services()[index.index()].address()));
         task.further_cap = self.further_cap;
+        task.floors = Floors::new(topology, before.digits(), self.rules, &kept);
         for base_task in task.bases.iter_mut().filter(|task| !held_bases.contains(&task.base)) {
             let old = Standing::of(before.services_of(base_task.base).unique(), &caps);
             let kept = Standing::of(base_task.kept.iter().copied(), &caps);
@@ -140,6 +155,7 @@ impl Rebalance<'_> {
             lacks_replacement: bases.any(|base| lacks_replacement(base, before, &after, &caps)),
             overloads: solution.overloads,
             mapping: after,
+            kept,
         })
     }
 }
@@ -219,7 +235,12 @@ pub(crate) fn least_decommission(
         moves += base_task.wanted as u64;
     }
 
-    let solution = task.solve(&bands, DECOMMISSION_COSTS);
+    task.floors = Floors::new(&remaining, before.digits(), rules, kept);
+    let mut solution = task.solve(&bands, DECOMMISSION_COSTS);
+    if solution.overloads {
+        task.floors = Floors::default();
+        solution = task.solve(&bands, DECOMMISSION_COSTS);
+    }
     if solution.placed < moves || solution.overloads {
         return None;
     }

@@ -8,6 +8,9 @@
 //! Each unit of flow is a replica. The arcs of the first line enforce the caps, and the arc into a
 //! service costs a move if the service is new to the base. The arcs of the second line carry loads,
 //! and cost their distance from the bands.
+//!
+//! A floor is a further arc from the base to its vertex in this domain. Its replicas take room in all domains
+//! around it, whether they flow or not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +20,7 @@ use meta0::{Base, Level, PrefixMapping, Service, Topology};
 
 use crate::bands::Bands;
 use crate::domains;
-use crate::judge::{self, Caps, Rule};
+use crate::judge::{self, Caps, Floors, Rule};
 use crate::judges::flow::Network;
 
 /// The cost of each replica above a maximum load. It outweighs all [`Costs`].
@@ -48,11 +51,14 @@ pub(super) struct Task<'a> {
     topology: &'a Topology,
     caps: &'a Caps<'a>,
     pub(super) further_cap: FurtherCap<'a>,
+    /// They bind each base that has room for its replicas under them.
+    pub(super) floors: Floors,
     /// The services that may take replicas.
     pub(super) open: Vec<ServiceIndex>,
     pub(super) bases: Vec<BaseTask<'a>>,
 }
 
+#[derive(Clone)]
 pub(super) struct BaseTask<'a> {
     pub(super) base: Base,
     /// The names of the replicas that must stay.
@@ -98,7 +104,15 @@ impl<'a> Task<'a> {
         let bases = mapping.digits().bases().map(base_task).collect();
         let mut open = topology.by_location().to_vec();
         open.retain(|index| domains::is_available(&topology.services()[index.index()]));
-        Self { mapping, topology, caps, further_cap: NO_FURTHER_CAP, open, bases }
+        Self {
+            mapping,
+            topology,
+            caps,
+            further_cap: NO_FURTHER_CAP,
+            floors: Floors::default(),
+            open,
+            bases,
+        }
     }
 
     /// Places as many of the wanted replicas as fit, at the lowest cost.
@@ -108,8 +122,16 @@ impl<'a> Task<'a> {
         let sink = network.vertex();
         let service_vertices = self.add_loads(&mut network, sink, bands, costs);
         let mut placements = Vec::new();
+        let no_floors = Floors::default();
         for base in &self.bases {
-            placements.push(self.add_base(&mut network, source, &service_vertices, base, costs));
+            let floors = if self.has_room_under_floors(base) { &self.floors } else { &no_floors };
+            placements.push(self.add_base(
+                &mut network,
+                source,
+                &service_vertices,
+                (base, floors),
+                costs,
+            ));
         }
 
         let placed = network.send(source, sink);
@@ -123,6 +145,47 @@ impl<'a> Task<'a> {
         }
         let overloads = self.overloads(&mapping);
         Solution { mapping, placed, overloads }
+    }
+
+    fn has_room_under_floors(&self, base: &BaseTask<'_>) -> bool {
+        if self.floors.caps.is_empty() && self.floors.floors.is_empty() {
+            return true;
+        }
+        let mut network = Network::default();
+        let [source, sink] = [(); 2].map(|()| network.vertex());
+        let sinks = vec![sink; self.topology.services().len()];
+        let free = Costs { service_distance: 0, domain_distance: 0, moves: 0 };
+        let strict = BaseTask { waived: BTreeSet::new(), ..base.clone() };
+        let task = Task {
+            further_cap: NO_FURTHER_CAP,
+            floors: Floors::default(),
+            open: self.open.clone(),
+            bases: Vec::new(),
+            ..*self
+        };
+        task.add_base(&mut network, source, &sinks, (&strict, &self.floors), free);
+        network.send(source, sink) == base.wanted as u64
+    }
+
+    /// The kept replicas of a base in a domain, with those that it lacks for the floors in it: first without
+    /// its own floor, and then with it.
+    fn needed(
+        &self,
+        kept: &[ServiceIndex],
+        floors: &Floors,
+        level: Level,
+        domain: usize,
+    ) -> [usize; 2] {
+        let inner = match Level::ALL.get(level.index() + 1) {
+            Some(&finer) if !floors.floors.is_empty() => {
+                let members = self.topology.members(&self.topology.domains(level)[domain]);
+                let parts: BTreeSet<_> =
+                    members.iter().map(|&member| self.domain(finer, member)).collect();
+                parts.into_iter().map(|part| self.needed(kept, floors, finer, part)[1]).sum()
+            }
+            _ => self.count_in(kept, level, domain),
+        };
+        [inner, inner.max(floors.floors.get(&(level, domain)).copied().unwrap_or(0))]
     }
 
     /// Connects each service to the sink through its domains. Returns the vertex of each service.
@@ -167,7 +230,7 @@ impl<'a> Task<'a> {
         network: &mut Network,
         source: usize,
         service_vertices: &[usize],
-        base: &BaseTask<'_>,
+        (base, floors): (&BaseTask<'_>, &Floors),
         costs: Costs,
     ) -> Vec<Placement> {
         if base.wanted == 0 {
@@ -177,19 +240,35 @@ impl<'a> Task<'a> {
         network.arc(source, base_vertex, base.wanted as u64, 0);
 
         let kept = indices(self.topology, base.kept.iter().copied());
+        let sites = 0..self.topology.domains(Level::Site).len();
+        let needed: usize =
+            sites.map(|site| self.needed(&kept, floors, Level::Site, site)[1]).sum();
+        let unreserved = usize::from(self.caps.rules.replicas()).saturating_sub(needed);
+        let root = network.vertex();
+        network.arc(
+            base_vertex,
+            root,
+            if floors.floors.is_empty() { UNLIMITED } else { unreserved as u64 },
+            0,
+        );
+
         let mut domain_vertices = BTreeMap::new();
         let mut placements = Vec::new();
-        for &service in &self.open {
-            let mut parent = base_vertex;
+        'services: for &service in &self.open {
+            let mut parent = root;
             for level in Level::ALL {
                 let domain = self.domain(level, service);
-                parent = *domain_vertices.entry((level, domain)).or_insert_with(|| {
-                    let cap = self.cap(base, level, service);
-                    let room = cap.saturating_sub(self.count_in(&kept, level, domain));
+                let vertex = domain_vertices.entry((level, domain)).or_insert_with(|| {
+                    let bare_cap = floors.caps.get(&(level, domain)).copied().unwrap_or(usize::MAX);
+                    let [inner, needed] = self.needed(&kept, floors, level, domain);
+                    let free = self.cap(base, level, service).min(bare_cap).checked_sub(needed)?;
                     let vertex = network.vertex();
-                    network.arc(parent, vertex, room as u64, 0);
-                    vertex
+                    network.arc(parent, vertex, free as u64, 0);
+                    network.arc(base_vertex, vertex, (needed - inner) as u64, 0);
+                    Some(vertex)
                 });
+                let Some(vertex) = *vertex else { continue 'services };
+                parent = vertex;
             }
             let cost = if base.holders.contains(&service) { 0 } else { costs.moves };
             let arc = network.arc(parent, service_vertices[service.index()], 1, cost);

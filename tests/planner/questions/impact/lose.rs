@@ -10,6 +10,7 @@ use meta0::{CheckOptions, CheckReport, Level, Plan, PrefixMapping, Topology};
 use super::hurt_bases;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances};
+use crate::judge;
 use crate::notation::rebalancing;
 
 #[test]
@@ -66,6 +67,10 @@ fn assert_is_as_if_unlisted(
         .dead(meta0::DeadBases::Leave)
         .hold_bases(mapping.missing_bases());
     if let Ok(plan) = mapping.rebalance(remaining, &options) {
+        // Such repairs can leave out other bases, which need other numbers of moves.
+        if judge::lacks_room(&plan) {
+            return assert!(loss.plan().is_some_and(judge::lacks_room));
+        }
         assert_eq!(loss.plan().map(Plan::moves), Some(plan.moves()));
         assert_eq!(loss.after().map(CheckReport::is_clean), Some(plan.shortfall().is_none()));
     } else {
