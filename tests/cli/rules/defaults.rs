@@ -145,6 +145,29 @@ fn each_monitor_fails_for_bases_on_neighbours_and_the_repair_is_a_gain() {
 }
 
 #[test]
+fn each_monitor_warns_while_maximum_loads_loosen_a_cap_that_is_not_stated() {
+    let limit = "--max-load r2=127";
+    let cluster = Cluster::new(&racks(&[4, 3, 2]), limit);
+    cluster.text(&format!("check {limit}"), 0);
+    let is_ok = |options: &str| {
+        let gauges = cluster.command(&format!("check --format prometheus {options}")).output();
+        String::from_utf8(gauges.unwrap().stdout).unwrap().contains("\nmeta0_ok 1\n")
+    };
+    let warning = cluster.text(&format!("check --format nagios {limit}"), 1);
+    assert!(
+        warning.starts_with("META0 WARNING - 2 bases ") && warning.contains("--at-most rack=2"),
+        "{warning}"
+    );
+    assert!(cluster.text(&format!("check --cron --fail-on rules {limit}"), 0).contains("2 bases "));
+    assert!(!is_ok(limit));
+
+    let stated = format!("{limit} --at-most rack=2 --fail-on rules");
+    cluster.text(&format!("check --format nagios {stated}"), 0);
+    assert_eq!(cluster.text(&format!("check --cron {stated}"), 0), "");
+    assert!(is_ok(&stated));
+}
+
+#[test]
 fn a_tiny_third_rack_does_not_take_the_room_unnoticed() {
     let tiny_rack = Cluster::new(&racks(&[10, 10, 1]), "");
     let two_racks = Cluster::new(&racks(&[10, 10]), "");

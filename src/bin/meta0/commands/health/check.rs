@@ -8,7 +8,7 @@ use meta0::files::{RulesFile, Setup};
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
 use meta0::review::{Concern, Mistake, Review, Wish};
 use meta0::run::Preview;
-use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, Topology};
+use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, RulesInForce, Topology};
 use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
@@ -25,7 +25,7 @@ use crate::notes::sizes::size_column_note;
 use crate::output::{Staged, print_text, reject_overwrites};
 use crate::report::{Assessment, Report, Snapshot, Verdict, to_line};
 use crate::text::note::{About, Note, Severity, to_text};
-use crate::text::words::escaped;
+use crate::text::words::{agree, escaped};
 
 const HELP: &str = "\
 Example: are the replicas as far apart as the cluster allows, and the loads even?
@@ -71,7 +71,8 @@ pub(crate) struct CheckArgs {
     #[arg(help_heading = "Output")]
     fail_on: Vec<Finding>,
 
-    /// Print nothing if the exit status is 0, and a few lines otherwise
+    /// Print a few lines if the exit status is 1, or if limits keep replicas closer together than the
+    /// default caps. Otherwise print nothing
     #[arg(long, help_heading = "Output", conflicts_with = "all")]
     cron: bool,
 
@@ -163,14 +164,18 @@ impl CheckArgs {
         let kinds = self.listed_kinds();
         let to_stderr = !kinds.is_empty() || files.use_stdout();
         files.commit()?;
-        let status = || plugin_status(assessment, self.counts(Finding::Loads));
+        let exposed =
+            exposure_line(assessment.subject.check).filter(|_| self.counts(Finding::Rules));
+        let status = || plugin_status(assessment, self.counts(Finding::Loads), exposed.clone());
         let verdict = match self.format {
             MonitorFormat::Prometheus => {
                 metrics(assessment, &status(), is_running).print(assessment.verdict, to_stderr)?
             }
             MonitorFormat::Nagios => status().print(to_stderr)?,
-            _ if self.cron && assessment.verdict.is_ok() => assessment.verdict,
-            MonitorFormat::Text if self.cron => print_for_cron(assessment, to_stderr)?,
+            _ if self.cron && assessment.verdict.is_ok() && exposed.is_none() => assessment.verdict,
+            MonitorFormat::Text if self.cron => {
+                print_for_cron(assessment, exposed.clone(), to_stderr)?
+            }
             format => report.print(&assessment.json(), format.plain(), to_stderr)?,
         };
 
@@ -374,13 +379,18 @@ fn column(names: &[&str]) -> String {
 }
 
 /// Prints the short report of `--cron`: the problems, the mistakes of the input, and the hints.
-fn print_for_cron(assessment: &Assessment<'_>, to_stderr: bool) -> Result<Verdict, Failure> {
+fn print_for_cron(
+    assessment: &Assessment<'_>,
+    exposed: Option<String>,
+    to_stderr: bool,
+) -> Result<Verdict, Failure> {
     // The problems already include the breaches, so warnings about them are left out.
     let check = assessment.subject.check;
     let is_found = |note: &Note| matches!(note.about, About::Breach(kind) if check.count(kind) > 0);
     let mistakes = assessment.warnings.iter().filter(|note| !is_found(note));
     let mistakes = mistakes.chain(assessment.notes.iter().filter(|note| note.is_warning()));
-    let problems = problem_lines(assessment).join("\n");
+    let problems =
+        problem_lines(assessment).into_iter().chain(exposed).collect::<Vec<_>>().join("\n");
 
     let mut hints = Vec::new();
     let findings = assessment.findings();
@@ -401,8 +411,36 @@ fn problem_lines(assessment: &Assessment<'_>) -> Vec<String> {
     assessment.monitor_lines().into_iter().chain(run).collect()
 }
 
+/// The warning of a monitor while bases exceed the bare caps.
+fn exposure_line(check: &CheckReport) -> Option<String> {
+    let bases = check.above_bare_caps();
+    if bases == 0 {
+        return None;
+    }
+    let rules = check.rules();
+    let loosened = Level::ALL.into_iter().filter(|&level| rules.bare_cap(level) < rules.cap(level));
+    let caps = |cap_of: fn(RulesInForce, Level) -> u16| {
+        loosened
+            .clone()
+            .map(|level| format!("{level}={}", cap_of(rules, level)))
+            .collect::<Vec<_>>()
+            .join(",")
+    };
+    Some(format!(
+        "{} the default cap {}, since maximum loads or put locks leave too little room. Add room, or state \
+         the less safe --at-most {} and rebalance",
+        agree(bases, "base exceeds", "bases exceed"),
+        caps(RulesInForce::bare_cap),
+        caps(RulesInForce::cap),
+    ))
+}
+
 /// Decides for both monitors whether they alert.
-fn plugin_status(assessment: &Assessment<'_>, watches_loads: bool) -> PluginStatus {
+fn plugin_status(
+    assessment: &Assessment<'_>,
+    watches_loads: bool,
+    exposed: Option<String>,
+) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let figures = format!(
@@ -416,9 +454,10 @@ fn plugin_status(assessment: &Assessment<'_>, watches_loads: bool) -> PluginStat
     lines.extend(hints.map(|hint| escaped(&hint.text)));
     let mut verdict = assessment.verdict;
     // A plugin has no `OK, BUT`, and nobody reads the text of an `OK`.
-    if watches_loads && let Some(lock) = assessment.review.find(Concern::Lock) {
+    let lock = assessment.review.find(Concern::Lock).filter(|_| watches_loads);
+    for warning in exposed.into_iter().chain(lock.map(|lock| escaped(&lock.text))) {
         let place = if verdict.is_ok() { 0 } else { lines.len() };
-        lines.insert(place, escaped(&lock.text));
+        lines.insert(place, warning);
         verdict = verdict.failing();
     }
     PluginStatus { verdict, is_critical: stopped > 0, lines, figures }
