@@ -221,8 +221,7 @@ impl Caps {
         place: Place,
     ) -> bool {
         if !self.floors.is_empty() {
-            let around = self.tiers.iter().filter_map(|tier| tier.around(place));
-            return self.floors.allow(others, place, around.map(CappedDomain::tile));
+            return self.allows_with_floors(others, place);
         }
         self.tiers.iter().all(|tier| {
             tier.around(place).is_none_or(|domain| domain.count(others.clone()) < domain.cap.into())
@@ -233,6 +232,9 @@ impl Caps {
     /// [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
     #[inline]
     pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
+        if !self.floors.is_empty() {
+            return self.allows_without(row, from, to);
+        }
         for domain in self.tiers.iter().filter_map(|tier| tier.around(to)) {
             // The row still has `from`, whose room is free after the change. This runs for each
             // move that is tried, so it is a sum and not a branch.
@@ -241,7 +243,7 @@ impl Caps {
                 return false;
             }
         }
-        self.keeps_floors(row, from, to)
+        true
     }
 
     /// Whether a row can still reach its floors with a replica at `to` in place of the one at `from`.
@@ -251,8 +253,23 @@ impl Caps {
     }
 
     #[cold]
+    #[inline(never)]
+    fn allows_with_floors(
+        &self,
+        others: &(impl Iterator<Item = Place> + Clone),
+        place: Place,
+    ) -> bool {
+        let around = self.tiers.iter().filter_map(|tier| tier.around(place));
+        self.floors.allow(others, place, around.map(CappedDomain::tile))
+    }
+
+    #[cold]
+    #[inline(never)]
     fn allows_without(&self, row: &[Place], from: Place, to: Place) -> bool {
-        self.allows(&row.iter().copied().filter(|&place| place.is_some() && place != from), to)
+        self.allows_with_floors(
+            &row.iter().copied().filter(|&place| place.is_some() && place != from),
+            to,
+        )
     }
 
     /// The domain that a replica of a row has to leave to make room at a place: the finest one that
