@@ -195,7 +195,7 @@ fn a_large_value_that_is_ignored_or_refused_takes_no_more_heap_than_its_file() {
         (list, list_with(r#""tags": {"notes": LARGE},"#), true),
         (list, list_with(r#""score": LARGE,"#), false),
         (list, "[0, LARGE]".to_owned(), false),
-        (topology, list_with(r#""notes": LARGE,"#), true),
+        (topology, list_with(r#""notes": LARGE,"#), false),
         (weights, list_with(r#""notes": LARGE,"#), true),
         (rules, r#"{"replicas": [LARGE]}"#.to_owned(), false),
         (rules, r#"{"drained": [LARGE]}"#.to_owned(), false),

@@ -8,7 +8,7 @@ use serde::{Serialize, Serializer};
 
 use crate::cluster::{DecimalWeight, Domain, Level, Location, Service, ServiceIndex};
 use crate::placement::Band;
-use crate::util::{Shown, Uncompared, padded, serialize_object};
+use crate::util::{Shown, padded, serialize_object};
 
 /// The load of a service and its band, in bases.
 ///
@@ -42,7 +42,7 @@ pub struct ServiceLoad {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub weight: Option<NonZeroU16>,
     #[serde(skip)]
-    unscaled_weight: Uncompared<Option<DecimalWeight>>,
+    unscaled_weight: Option<DecimalWeight>,
     /// The [maximum load](Service::with_max_load) of the service, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_load: Option<NonZeroU32>,
@@ -82,7 +82,7 @@ impl ServiceLoad {
             drained: service.listed_score().is_some(),
             up: service.is_up(),
             weight: None,
-            unscaled_weight: Uncompared(None),
+            unscaled_weight: None,
             max_load: service.max_load(),
             service: Some(index),
             load,
@@ -99,7 +99,7 @@ impl ServiceLoad {
             drained: false,
             up: false,
             weight: None,
-            unscaled_weight: Uncompared(None),
+            unscaled_weight: None,
             max_load: None,
             service: None,
             load,
@@ -108,7 +108,7 @@ impl ServiceLoad {
     }
 
     pub(super) fn with_weight_of(self, service: &Service) -> Self {
-        let unscaled_weight = Uncompared(Some(service.unscaled_weight()));
+        let unscaled_weight = Some(service.unscaled_weight());
         Self { weight: Some(service.weight()), unscaled_weight, ..self }
     }
 
@@ -127,7 +127,7 @@ impl ServiceLoad {
     /// The [weight](Self::weight) in the unit of the rules or the list.
     #[must_use]
     pub const fn unscaled_weight(&self) -> Option<DecimalWeight> {
-        self.unscaled_weight.0
+        self.unscaled_weight
     }
 
     /// The number of replicas by which the load is outside its band. `None` without a band.

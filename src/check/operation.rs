@@ -33,7 +33,8 @@ impl PrefixMapping {
     #[doc(alias = "check_replicas")]
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
-        self.check_with_holds(topology, options, &[])
+        let rules = self.rules_of_most_bases(options.rules);
+        self.check_with_holds(topology, &CheckOptions { rules, ..*options }, &[])
     }
 
     /// The check with the bands that a plan aims at if it holds some services.
@@ -74,7 +75,8 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        Checker::new(self, topology, &CheckOptions::new(rules), &[]).spread()
+        Checker::new(self, topology, &CheckOptions::new(self.rules_of_most_bases(rules)), &[])
+            .spread()
     }
 }
 

@@ -24,7 +24,7 @@ use crate::util::{Scalar, padded};
 /// assert_eq!(size.in_unit(None), None);
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Size {
     /// The number of units.
     pub number: DecimalWeight,
@@ -78,11 +78,24 @@ impl<'de> Deserialize<'de> for Size {
     }
 }
 
-/// A unit of bytes, from MB to PB, or from MiB to PiB.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A unit of bytes, from MB to PB, or from MiB to PiB. With serde, it is its [name](Unit::name).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Unit {
     base: u16,
     exponent: u8,
+}
+
+impl Serialize for Unit {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+impl<'de> Deserialize<'de> for Unit {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        Self::named(&name).ok_or_else(|| D::Error::custom("expected a unit of bytes, such as TB"))
+    }
 }
 
 impl Unit {

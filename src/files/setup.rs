@@ -1,18 +1,17 @@
 //! The input of a plan, and how it is made from files.
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::sync::Arc;
+use std::{fmt, mem};
 
-use super::rules_file::RulesFile;
-use crate::cluster::{Digits, InputError, Topology};
+use super::rules_file::{RulesFile, add_names};
+use crate::cluster::{Digits, InputError, RuleKey, Topology};
 use crate::mapping::{JsonError, Naming, PrefixMapping};
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 
 /// All that a plan needs. [`Setup::review`] makes the plan, and judges it.
 ///
-/// [`RulesFile::setup`] makes a setup from rules. You can edit its fields: each review finds the dead
-/// bases again, and resolves service IDs.
+/// [`RulesFile::setup`] makes a setup from rules. You can edit its fields. Each review applies the
+/// rules again, looks up all names, and finds the dead bases.
 ///
 /// # Examples
 ///
@@ -38,21 +37,12 @@ use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 /// assert!(review.approved_plan().unwrap_err().to_string().contains("are dead"));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
-///
-/// # In a controller
-///
-/// The guide has an example for each of these [traps](crate::guide::guards#two-traps):
-///
-/// - A limited plan that leaves work is never approved. Ask for the next step.
-/// - A drained or held name that matches nothing has no effect. A review has a note about it.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Setup {
     /// The services with their weights and maximum loads, and the caps of single domains.
     ///
-    /// You can assign an edit of it, as with services that are down or planned. If a rules file has made
-    /// the setup, and there are such values, a review refuses any other topology, and one that a real
-    /// service has joined: give it to [`RulesFile::setup`] instead.
+    /// You can assign any other topology. In a review, it gets the sizes, weights and limits of the rules file.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,
@@ -61,7 +51,8 @@ pub struct Setup {
     /// them start empty. A review doesn't depend on this.
     pub options: RebalanceOptions,
     /// The names in the file that the cluster no longer has, in ascending order. They have no
-    /// effect, so that a removed host doesn't block the repair of its bases.
+    /// effect, so that a removed host doesn't block the repair of its bases. A review finds them again,
+    /// also among the names of the options, and has a note about them.
     ///
     /// An unknown name in `drained` always counts: a host is drained before it leaves, and its name
     /// often resembles those of its neighbors. Another unknown name counts if it overlaps with such
@@ -71,15 +62,10 @@ pub struct Setup {
     /// The namespace that the file names. Give it to other plans with
     /// [`Plan::with_namespace`](crate::Plan::with_namespace).
     pub namespace: Option<String>,
-    /// Whether the number of replicas was chosen. If it is only the default, a mapping with another
-    /// number is a [`Mistake`](crate::review::Mistake).
-    pub states_replicas: bool,
-    /// Whether the digits were chosen. If they are only the default, a mapping that fits any digits
-    /// is a [`Mistake`](crate::review::Mistake).
-    pub states_digits: bool,
     pub(crate) run: Option<SeenRun>,
-    /// The stamp of the topology that the rules have made.
-    stamp: Option<Arc<()>>,
+    /// What the rules state besides the options: the digits, the values for the topology, and the drained and
+    /// held names that are gone.
+    pub(crate) stated: RulesFile,
 }
 
 /// The mark of a run in the namespace.
@@ -144,27 +130,15 @@ impl RulesFile {
     /// ```
     pub fn setup(&self, cluster: &Topology, mapping: PrefixMapping) -> Result<Setup, InputError> {
         self.check_limits()?;
-        let cluster = &self.located(cluster);
-        let states_digits = self.digits.is_some() || mapping.digits() != Digits::MAX;
+        let digits = self.digits.or(Some(mapping.digits()).filter(|&digits| digits != Digits::MAX));
         let mapping = with_addresses(mapping, cluster);
-        let mapping = match self.digits {
+        let mapping = match digits {
             Some(digits) => mapping.with_digits(digits).map_err(|error| in_mapping(&error))?,
-            None if states_digits => mapping,
             None => mapping.with_fewest_digits(),
         };
-
-        let naming = Naming { cluster, mapping: Some(&mapping) };
-        let (file, gone) = self.current(naming);
-        let topology = naming.limit(&file, naming.weigh(&file)?)?.stamped();
-        let options = file.options(naming, &mapping)?;
-        Ok(Setup {
-            gone,
-            namespace: file.namespace,
-            states_replicas: self.replicas.is_some(),
-            states_digits,
-            stamp: topology.stamp().cloned(),
-            ..Setup::of_resolved(topology, mapping, options)
-        })
+        let options = self.options(&mapping)?;
+        let stated = Self { digits, ..self.clone() };
+        Setup::of_parts(cluster.clone(), mapping, options, stated).applied()
     }
 }
 
@@ -183,28 +157,47 @@ fn with_addresses(mapping: PrefixMapping, topology: &Topology) -> PrefixMapping 
 }
 
 impl Setup {
-    /// Creates a setup without files. The options must have [exact](Naming) names. The
-    /// default options don't [state the replicas](Self::states_replicas).
+    /// Creates a setup without files. The digits of the mapping count as stated.
     #[must_use]
     pub fn new(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
+        let stated = RulesFile { digits: Some(mapping.digits()), ..RulesFile::default() };
         let mapping = with_addresses(mapping, &topology);
-        Self::of_resolved(topology, mapping, options)
-    }
-
-    fn of_resolved(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
-        let mut setup = Self {
-            mapping,
-            topology,
-            states_replicas: options.states_rules.0,
-            options,
-            gone: Vec::new(),
-            namespace: None,
-            states_digits: true,
-            run: None,
-            stamp: None,
-        };
+        let mut setup = Self::of_parts(topology, mapping, options, stated);
         setup.options = setup.current_options();
         setup
+    }
+
+    fn of_parts(
+        topology: Topology,
+        mapping: PrefixMapping,
+        options: RebalanceOptions,
+        stated: RulesFile,
+    ) -> Self {
+        let namespace = stated.namespace.clone();
+        Self { topology, mapping, options, gone: Vec::new(), namespace, run: None, stated }
+    }
+
+    /// Applies all that was stated to the present topology. The options then have exact names.
+    pub(crate) fn applied(mut self) -> Result<Self, InputError> {
+        self.mapping.forget_unused_names(&self.topology);
+        let (stated, options) = (&mut self.stated, &mut self.options);
+        let cluster = &stated.located(&self.topology);
+        let naming = Naming { cluster, mapping: Some(&self.mapping) };
+        add_names(&mut stated.drained, mem::take(&mut options.drain));
+        add_names(&mut stated.held, mem::take(&mut options.hold));
+
+        let (file, gone) = stated.current(naming);
+        self.topology = naming.limit(&file, naming.weigh(&file)?)?;
+        options.drain = naming.all(&file.drained).map_err(|error| error.about(RuleKey::Drained))?;
+        options.hold = naming.all(&file.held).map_err(|error| error.about(RuleKey::Held))?;
+        // The options have the other names now, and the caller can edit them there.
+        for names in [&mut stated.drained, &mut stated.held] {
+            let expanded = names.iter().flat_map(|name| naming.expand(name));
+            *names = expanded.filter(|name| gone.binary_search(name).is_ok()).collect();
+        }
+        self.gone = gone;
+        self.options = self.current_options();
+        Ok(self)
     }
 
     /// Says what happens to dead bases and to missing ones. The options then hold only those that stay.
@@ -225,18 +218,7 @@ impl Setup {
         self
     }
 
-    /// Fails if a topology has been assigned that lacks the weights and limits of the rules.
-    pub(crate) fn require_own_topology(&self) -> Result<(), InputError> {
-        let Some(own) = &self.stamp else { return Ok(()) };
-        if self.topology.stamp().is_some_and(|stamp| Arc::ptr_eq(stamp, own)) {
-            return Ok(());
-        }
-        let error =
-            InputError::new("the assigned topology lacks the weights and limits of the setup");
-        Err(error.with_hint("give the new topology to `RulesFile::setup`"))
-    }
-
-    /// The options that also hold the bases which OpenIO can't move in the current topology.
+    /// The options for the present topology and mapping. They also hold the bases that OpenIO can't move.
     pub(crate) fn current_options(&self) -> RebalanceOptions {
         let mut immovable = BTreeSet::from_iter(self.mapping.immovable_bases(&self.topology));
         if self.options.missing == MissingBases::Refuse {
@@ -251,6 +233,7 @@ impl Setup {
                 immovable.remove(&base);
             }
         }
-        self.options.with_immovable(immovable)
+        let options = self.options.with_immovable(immovable).with_drains_first(&self.topology);
+        options.rules(self.mapping.implied_rules(self.options.rules))
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! - [`in_memory`]: build a mapping and a topology from your own tables.
 //! - [`guards`]: write a planning service that has the answers of the command line.
+//! - [`controller`]: keep a cluster repaired and balanced without a person, in small steps.
 //! - [`questions`]: answer the questions of an operator before a change, with one call each.
 //! - [`what_if`]: make 1,000 plans for one mapping, and compare their costs and benefits.
 //! - [`strategy`]: choose the new service of each freed replica yourself.
@@ -23,6 +24,10 @@ pub mod in_memory {}
 
 #[doc = include_str!("guards.md")]
 pub mod guards {}
+
+#[doc = include_str!("controller.md")]
+#[doc = concat!("```\n", include_str!("controller.rs"), "```")]
+pub mod controller {}
 
 #[doc = include_str!("questions.md")]
 pub mod questions {}

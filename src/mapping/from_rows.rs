@@ -121,6 +121,16 @@ impl PrefixMapping {
         *self = builder.into_mapping().with_replaced(replaced);
         Ok(())
     }
+
+    /// Drops the names that neither a base nor the topology has, as a mapping does that is read again.
+    #[cfg(feature = "review")]
+    pub(crate) fn forget_unused_names(&mut self, topology: &crate::cluster::Topology) {
+        let places = topology.locate(&self.names);
+        let unlisted = self.names().zip(places).filter(|(_, place)| !place.is_some());
+        if !unlisted.map(|(name, _)| name).all(self.uses()) {
+            self.try_extend::<[&str; 0]>([]).expect("the rows of a mapping are valid");
+        }
+    }
 }
 
 /// Collects the rows of a new mapping.

@@ -1,8 +1,10 @@
 //! The digits and the number of replicas that a mapping shows.
 
+use itertools::Itertools;
+
 use super::PrefixMapping;
 use super::json::JsonError;
-use crate::cluster::{Base, Digits, generate_prefixes};
+use crate::cluster::{Base, Digits, Rules, generate_prefixes};
 use crate::util::MappingIndex;
 
 /// # Digits and replicas of a dump
@@ -157,5 +159,53 @@ impl PrefixMapping {
             lead = if cells == candidate { lead + 1 } else { lead - 1 };
         }
         candidate
+    }
+}
+
+impl PrefixMapping {
+    /// The replicas for rules that state none: 3, or the larger number that all bases have.
+    pub(crate) fn implied_replicas(&self) -> u16 {
+        let default = Rules::default().replicas();
+        if self.width() <= default.into() {
+            return default;
+        }
+        let common = self.rows().map(<[_]>::len).filter(|&count| count > 0).all_equal_value();
+        common.ok().and_then(|count| u16::try_from(count).ok()).unwrap_or(0).max(default)
+    }
+
+    /// Rules that assume the [implied replicas](Self::implied_replicas), unless the other rules rule them out.
+    pub(crate) fn implied_rules(&self, rules: Rules) -> Rules {
+        if rules.get_replicas().is_some() {
+            return rules;
+        }
+        rules.assuming(self.implied_replicas()).unwrap_or(rules)
+    }
+
+    /// The rules of a check. They state the replicas that most bases have, unless they state others.
+    pub(crate) fn rules_of_most_bases(&self, rules: Rules) -> Rules {
+        let rules = self.implied_rules(rules);
+        let most = self.contradiction(rules).and_then(|most| most.try_into().ok());
+        most.and_then(|most| rules.with_replicas(most).ok()).unwrap_or(rules.pinned())
+    }
+
+    /// The replicas of most bases, if they contradict those that rules only assume.
+    pub(crate) fn contradiction(&self, rules: Rules) -> Option<usize> {
+        let other =
+            rules.get_replicas().is_none().then(|| self.other_replicas(rules.replicas().into()))?;
+        other.map(|[replicas, ..]| replicas)
+    }
+
+    /// If most bases have one other number of replicas, or any larger numbers: the most frequent of these,
+    /// the number of its bases, and that of all bases that aren't missing.
+    pub(crate) fn other_replicas(&self, wanted: usize) -> Option<[usize; 3]> {
+        let mut bases_by_replicas = vec![0; self.width() + 1];
+        self.rows().for_each(|row| bases_by_replicas[row.len()] += 1);
+        let all = self.num_bases() - bases_by_replicas[0];
+        let excessive: usize = bases_by_replicas.iter().skip(wanted + 1).sum();
+        let are_most_excessive = excessive * 2 > all;
+        let fewest = if are_most_excessive { wanted + 1 } else { 1 };
+        let (bases, replicas) = bases_by_replicas.into_iter().zip(0..).skip(fewest).max()?;
+        let is_other = are_most_excessive || (replicas != wanted && bases * 2 > all);
+        is_other.then_some([replicas, bases, all])
     }
 }

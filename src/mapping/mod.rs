@@ -23,12 +23,13 @@ mod naming;
 mod packed_name;
 mod rows;
 
+use std::cell::LazyCell;
 use std::net::IpAddr;
 use std::sync::OnceLock;
 use std::{fmt, mem};
 
 use self::rows::{are_rows_sorted, sort_rows, without_empty_cells};
-use crate::cluster::{Base, Digits, ip_of};
+use crate::cluster::{Base, Digits, Topology, ip_of};
 use crate::util::{Brief, Lookup, MappingIndex, debug_struct, renumbered};
 
 pub use assign::AssignError;
@@ -164,8 +165,22 @@ impl PrefixMapping {
         distinct(self.row(base.index())).map(|name| self.name(name)).collect()
     }
 
+    /// Whether [`Self::names`] has a name. Equal mappings can differ in this, so ask [`Self::uses`] for a
+    /// name from a user.
     pub(crate) fn has_name(&self, name: &str) -> bool {
         self.index_of(name).is_some()
+    }
+
+    /// Tells whether some base has a name. The first name that the mapping knows takes a pass over the table.
+    pub(crate) fn uses(&self) -> impl Fn(&str) -> bool {
+        let loads = LazyCell::new(|| self.name_loads(self.names.iter().map(|_| false)).loads);
+        move |name| self.index_of(name).is_some_and(|index| loads[index.index()] > 0)
+    }
+
+    /// Tells whether a name stands for a service of a topology, or for one that some base has.
+    pub(crate) fn knows<'a>(&'a self, topology: &'a Topology) -> impl Fn(&String) -> bool {
+        let uses = self.uses();
+        move |name| !topology.select(name).is_empty() || uses(name)
     }
 
     /// The names on an IP address, ascending.

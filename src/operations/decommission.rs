@@ -130,6 +130,8 @@ impl PrefixMapping {
         solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
+        let rules = self.rules_of_plan(options.rules).map_err(DecommissionError::from_rebalance)?;
+        let options = &DecommissionOptions { rules, ..options.clone() };
         let goal = Goal::Decommission { services, options: options.clone() };
         let mut task = self.decommission_task(topology, &goal, options)?;
         let rules = task.bounds.rules;
@@ -399,6 +401,12 @@ pub enum DecommissionError {
         /// The first of them.
         first: Base,
     },
+    /// See [`RebalanceError::OtherReplicas`].
+    #[error("{}", RebalanceError::OtherReplicas { replicas: *replicas })]
+    OtherReplicas {
+        /// The most frequent number.
+        replicas: usize,
+    },
 }
 
 impl fmt::Debug for DecommissionError {
@@ -414,6 +422,7 @@ impl fmt::Debug for DecommissionError {
             Self::NotHeld { base } => debug_struct!(f, NotHeld { base }),
             Self::OtherDigits { base, digits } => debug_struct!(f, OtherDigits { base, digits }),
             Self::TooManyNames { count } => debug_struct!(f, TooManyNames { count }),
+            Self::OtherReplicas { replicas } => debug_struct!(f, OtherReplicas { replicas }),
             Self::Stranded { base } => debug_struct!(f, Stranded { base }),
             Self::DeadBases { count, first } => debug_struct!(f, DeadBases { count, first }),
         }
@@ -432,6 +441,7 @@ impl DecommissionError {
             RebalanceError::OtherDigits { base, digits } => Self::OtherDigits { base, digits },
             RebalanceError::TooManyNames { count } => Self::TooManyNames { count },
             RebalanceError::DeadBases { count, first } => Self::DeadBases { count, first },
+            RebalanceError::OtherReplicas { replicas } => Self::OtherReplicas { replicas },
             RebalanceError::MissingBases { .. } => unreachable!("a missing base frees no replica"),
             RebalanceError::HeldAndDrained { .. } => {
                 unreachable!("a decommission doesn't hold the services that it drains")

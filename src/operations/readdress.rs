@@ -38,7 +38,8 @@ impl PrefixMapping {
     ) -> Result<Plan, ReaddressError> {
         let new_addresses: BTreeMap<String, String> =
             pairs.into_iter().map(|(old, new)| (old.into(), new.into())).collect();
-        if let Some(address) = new_addresses.keys().find(|old| !self.has_name(old)) {
+        let uses = self.uses();
+        if let Some(address) = new_addresses.keys().find(|old| !uses(old)) {
             return Err(ReaddressError::Unknown { address: address.clone() });
         }
         if let Some((old, _)) = new_addresses.iter().find(|(_, new)| new.is_empty()) {

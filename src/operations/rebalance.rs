@@ -64,7 +64,8 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
-        let task = Task::repairing(self, topology, Goal::Rebalance(options.clone()))?;
+        let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
+        let task = Task::repairing(self, topology, goal)?;
         task.keeping_data(task.rebalance())
     }
 }

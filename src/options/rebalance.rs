@@ -1,20 +1,21 @@
 //! The options of a rebalance.
 
 use std::collections::BTreeSet;
-use std::fmt;
+use std::{fmt, mem};
 
 use serde::{Deserialize, Serialize};
 
 use super::data::{DeadBases, MissingBases, is_default};
-use crate::cluster::{Base, Rules, Tolerance, short_names};
-use crate::util::{Brief, Uncompared, debug_struct};
+use crate::cluster::{Base, Rules, Tolerance, Topology, short_names};
+use crate::util::{Brief, debug_struct};
 
 /// Options of [`PrefixMapping::rebalance`](crate::PrefixMapping::rebalance): the rules and the
 /// restrictions.
 ///
 /// Services are named by address, by ID, or by a location that stands for all its services
-/// (`paris.rack1`). Names are resolved when the plan is made. A name that matches nothing, or two
-/// things, is then an error.
+/// (`paris.rack1`). Names are resolved when the plan is made. A name that matches two things is then an
+/// error. So is one that neither the topology nor any base has, except in a review, which has a note for it.
+/// A service can't be both drained and held, unless it is down: the drain then wins.
 ///
 /// | restriction | the plan | may leave |
 /// |---|---|---|
@@ -73,13 +74,6 @@ pub struct RebalanceOptions {
     /// made. A review finds such bases again, since the services can have changed.
     #[serde(with = "short_names", skip_serializing_if = "Vec::is_empty")]
     pub(crate) immovable_bases: Vec<Base>,
-    /// Whether the rules were given. Only the default options lack them.
-    #[serde(skip, default = "stated")]
-    pub(crate) states_rules: Uncompared<bool>,
-}
-
-const fn stated() -> Uncompared<bool> {
-    Uncompared(true)
 }
 
 impl fmt::Debug for RebalanceOptions {
@@ -87,7 +81,6 @@ impl fmt::Debug for RebalanceOptions {
         debug_struct! { f, self => RebalanceOptions {
             rules, tolerance, drain: Brief(drain), hold: Brief(hold), hold_bases: Brief(hold_bases),
             max_moves, max_moves_per_base, dead, missing, immovable_bases: Brief(immovable_bases),
-            states_rules,
         }}
     }
 }
@@ -128,7 +121,6 @@ impl RebalanceOptions {
     #[must_use]
     pub const fn rules(mut self, rules: Rules) -> Self {
         self.rules = rules;
-        self.states_rules = stated();
         self
     }
 
@@ -345,6 +337,22 @@ impl RebalanceOptions {
     #[must_use]
     pub const fn missing(mut self, missing: MissingBases) -> Self {
         self.missing = missing;
+        self
+    }
+
+    /// The same options without the holds of services that are drained and down.
+    pub(crate) fn with_drains_first(mut self, topology: &Topology) -> Self {
+        let names = BTreeSet::from_iter(&self.drain);
+        let drained = names.iter().flat_map(|name| topology.select(name));
+        let lost: BTreeSet<_> = drained.filter(|&index| !topology.at(index).is_up()).collect();
+        for name in mem::take(&mut self.hold) {
+            let mut services = topology.select(&name);
+            if services.extract_if(.., |index| lost.contains(index)).count() > 0 {
+                self.hold.extend(services.iter().map(|&index| topology.at(index).address().into()));
+            } else if !(services.is_empty() && names.contains(&name)) {
+                self.hold.push(name);
+            }
+        }
         self
     }
 

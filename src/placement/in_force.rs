@@ -101,7 +101,11 @@ impl RulesInForce {
 
     /// Rules of which nothing is derived, such as those of a stored plan: a level without a cap has none.
     pub(crate) fn stated(rules: Rules) -> Self {
-        Self { rules: rules.without_default_caps(), bare_caps: [None; 4], has_floors: false }
+        Self {
+            rules: rules.without_default_caps().pinned(),
+            bare_caps: [None; 4],
+            has_floors: false,
+        }
     }
 
     /// Sets the bare caps, as far as they are tighter than the caps. They bind as floors.

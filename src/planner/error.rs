@@ -91,6 +91,12 @@ pub enum RebalanceError {
         /// The first of them.
         first: Base,
     },
+    /// The rules state no number of replicas, and most bases contradict the [default](crate::Rules).
+    #[error("most bases have {}: state this number in the rules, or another one", plural(*replicas, "replica"))]
+    OtherReplicas {
+        /// The most frequent number.
+        replicas: usize,
+    },
 }
 
 /// Writes that a cluster and a mapping have too many names together.

@@ -34,6 +34,7 @@
 
 mod caps;
 mod data;
+mod defaults;
 mod error;
 mod flow;
 mod load_nodes;

@@ -99,8 +99,9 @@ impl Selection {
         names: &[String],
     ) -> Result<Self, RebalanceError> {
         let mut selection = Self::default();
+        let uses = mapping.uses();
         for name in names {
-            selection.add(mapping, topology, name)?;
+            selection.add(topology, name, || mapping.index_of(name).filter(|_| uses(name)))?;
         }
         selection.sort();
         Ok(selection)
@@ -108,12 +109,12 @@ impl Selection {
 
     fn add(
         &mut self,
-        mapping: &PrefixMapping,
         topology: &Topology,
         name: &str,
+        in_mapping: impl FnOnce() -> Option<MappingIndex>,
     ) -> Result<(), RebalanceError> {
         let service = topology.find(name);
-        let unknown = if service.is_some() { None } else { mapping.index_of(name) };
+        let unknown = if service.is_some() { None } else { in_mapping() };
         let located = topology.in_location(name);
         let is_service = service.is_some() || unknown.is_some();
 

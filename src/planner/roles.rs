@@ -101,9 +101,10 @@ impl NamedServices {
             return Err(RebalanceError::HeldAndDrained { service: service.to_owned() });
         }
         // Holding an unavailable service without bases has no effect.
+        let uses = mapping.uses();
         named.held.services.retain(|&service| {
             let service = topology.at(service);
-            service.is_available() || mapping.has_name(service.address())
+            service.is_available() || uses(service.address())
         });
         Ok(named)
     }

@@ -106,12 +106,12 @@ impl Setup {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn compare(&self, new: &Review) -> Result<Comparison, ReviewError> {
-        self.require_own_topology()?;
-        let from = Outlook::of_setup(self).map_err(ReplaceError::Rebalance)?;
+        let setup = &self.clone().applied()?;
+        let from = Outlook::of_setup(setup).map_err(ReplaceError::Rebalance)?;
         let to = Outlook::reviewed(new);
         Ok(Comparison {
-            now: check(&self.mapping, &self.topology, &self.options),
-            anew: to.after_bootstrap(&self.mapping, &new.topology),
+            now: check(&setup.mapping, &setup.topology, &setup.options),
+            anew: to.after_bootstrap(&setup.mapping, &new.topology),
             from,
             to,
         })

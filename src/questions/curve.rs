@@ -88,7 +88,8 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Curve, RebalanceError> {
-        let task = Task::repairing(self, topology, Goal::Rebalance(options.clone()))?;
+        let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
+        let task = Task::repairing(self, topology, goal)?;
         let changes = task.solve(task.survey()).changes;
         let mut tally = Tally::new(&task);
         let mut points = vec![CurvePoint::of(&tally)];

@@ -188,9 +188,8 @@ impl PrefixMapping {
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
         let failure = Failure { level, losses };
-        let mut setup = Setup::new(topology.clone(), self.clone(), options.clone());
-        // Each way states its replicas.
-        setup.states_replicas = true;
+        let mut setup =
+            Setup::new(topology.clone(), self.clone(), self.options_of_plan(topology, options)?);
         let options = &setup.options.clone();
         let drained: Vec<_> =
             options.get_drain().iter().flat_map(|name| topology.select(name)).collect();

@@ -26,8 +26,6 @@ pub(super) struct Case<'a> {
     pub(super) topology: Rc<Topology>,
     pub(super) options: RebalanceOptions,
     pub(super) wish: Wish,
-    /// Whether the user has chosen the number of replicas.
-    pub(super) states_replicas: bool,
     /// Whether the topology takes locked services as unlocked.
     pub(super) needs_unlocking: bool,
     /// The warnings about the locations of the input. Those of advised services can't be a slip.
@@ -90,10 +88,7 @@ impl Case<'_> {
 
             Setting::ClusterLevel => *rules = rules.cluster_level(),
             Setting::Degradation(lost) => *rules = rules.degradation(*lost).ok()?,
-            Setting::Replicas(replicas) => {
-                *rules = rules.with_replicas(*replicas).ok()?;
-                self.states_replicas = true;
-            }
+            Setting::Replicas(replicas) => *rules = rules.with_replicas(*replicas).ok()?,
             Setting::MaxLoad(load) => *topology = topology.with_max_loads_raised(*load).into(),
             Setting::MaxMoves(moves) => options.max_moves = Some(*moves),
             Setting::MaxMovesPerBase(moves) => options.max_moves_per_base = Some(*moves),
@@ -164,7 +159,8 @@ impl Case<'_> {
 
     /// Some rules with the default caps of this case.
     pub(super) fn in_force(&self, rules: Rules) -> RulesInForce {
-        self.mapping.rules_in_force(&self.open_topology(), &self.options.clone().rules(rules))
+        self.mapping
+            .rules_in_force(&self.open_topology(), &self.options.clone().rules(rules.pinned()))
     }
 
     /// The rebalance that empties the same services, unless the wish repairs and balances anyway.
@@ -181,6 +177,14 @@ impl Case<'_> {
         names.retain(|name| !drained.contains(name));
         names.extend_from_slice(&self.options.drain);
         Some(Setting::Rebalance(names))
+    }
+
+    /// A setting, after the [change to a rebalance](Self::as_rebalance) if the wish needs one.
+    pub(super) fn in_rebalance(&self, setting: Setting) -> Vec<Setting> {
+        match self.as_rebalance() {
+            Some(rebalance) => vec![rebalance, setting],
+            None => vec![setting],
+        }
     }
 
     /// The names of the services that the wish takes replicas from, and of the drained ones.

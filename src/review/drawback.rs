@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::concern::Concern;
+use super::concern::{Blocks, Concern};
 use super::guards::{Exposure, is_within};
 use super::setting::Setting;
 use super::slip::Slip;
@@ -175,10 +175,12 @@ impl Drawback {
         self.loss.is_some_and(|loss| loss.harm == Harm::Dead)
     }
 
-    pub(super) fn note(concern: Concern, text: impl Into<String>) -> Self {
+    /// A warning if the concern blocks anything, and else a note.
+    pub(super) fn new(concern: Concern, text: impl Into<String>) -> Self {
         Self {
             concern,
-            is_warning: false,
+            // Problems that are left have their own verdicts.
+            is_warning: concern.blocks() > Blocks::Nothing && concern != Concern::Unfinished,
             relevance: Relevance::Normal,
             bases: 0,
             names: Vec::new(),
@@ -192,8 +194,9 @@ impl Drawback {
         }
     }
 
-    pub(super) fn warning(concern: Concern, text: impl Into<String>) -> Self {
-        Self { is_warning: true, ..Self::note(concern, text) }
+    /// Makes a warning a note, if this case is mild.
+    pub(super) fn mild_if(self, is_mild: bool) -> Self {
+        Self { is_warning: self.is_warning && !is_mild, ..self }
     }
 
     /// A warning about some bases, if there are any. The sentence begins with their number and the
@@ -210,7 +213,7 @@ impl Drawback {
         let count = prefixes.len() as u64;
         let examples = first_few(prefixes.iter(), SHOWN_BASES);
         let text = format!("{} {predicate} ({examples})", plural(count, "base"));
-        Some(Self::warning(concern, text).with_bases(count))
+        Some(Self::new(concern, text).with_bases(count))
     }
 
     pub(super) fn with_bases(self, bases: impl Into<u64>) -> Self {

@@ -63,9 +63,6 @@ mod slip;
 mod advice;
 mod relevance;
 
-#[cfg(test)]
-mod tests;
-
 pub use advice::{Advice, Refusal, ReviewError};
 pub use concern::Concern;
 pub use drawback::{Drawback, Proposal, Relevance};
@@ -76,11 +73,13 @@ pub use slip::Slip;
 pub use wish::Wish;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt;
 
 use itertools::Itertools;
 use serde::{Serialize, Serializer};
 
+use self::concern::Blocks;
 pub(crate) use self::guards::Exposure;
 use self::guards::State;
 use crate::check::{ServiceLoad, UsableSpace};
@@ -192,7 +191,7 @@ impl Review {
     /// ```
     pub fn next_step(&self) -> Result<&Plan, Objection> {
         // Unlike the repair, this plan can move other replicas to make room.
-        self.step_despite(Some(Concern::NoRoom))
+        self.step_despite(|drawback| drawback.concern.blocks() == Blocks::Plan)
             .or_else(|objection| self.repair().map(|repair| &repair.plan).ok_or(objection))
     }
 
@@ -200,22 +199,36 @@ impl Review {
     /// [next step](Self::next_step).
     ///
     /// Work that is left is an objection if the plan makes no progress, and some base is invalid or a free
-    /// service is outside its band.
+    /// service is outside its band. Services that are down and held are none while every base has its quorum.
     #[must_use]
     pub fn objection(&self) -> Option<Objection> {
-        self.step_despite(None).err()
+        let waits =
+            |drawback: &Drawback| drawback.concern == Concern::Waiting && self.sits_out_outage();
+        self.step_despite(waits).err()
     }
 
-    /// The plan, unless a controller has an objection of another kind than the `accepted` one.
-    fn step_despite(&self, accepted: Option<Concern>) -> Result<&Plan, Objection> {
-        let is_progress =
-            matches!(self.verdict, Verdict::Partly | Verdict::Done) && !self.plan.is_empty();
-        let is_idle = self.plan.is_empty() && self.is_clean();
-        self.plan_despite(|drawback| match drawback.concern {
-            Concern::Unfinished => is_progress || is_idle,
-            Concern::Lock => is_idle,
-            concern => Some(concern) == accepted,
+    /// The plan, unless a controller has an objection that `is_accepted` doesn't accept.
+    fn step_despite(&self, is_accepted: impl Fn(&Drawback) -> bool) -> Result<&Plan, Objection> {
+        let is_stalled = if self.plan.is_empty() {
+            let has_moves_left = self.plan.shortfall().is_some_and(|left| left.moves > 0);
+            !self.is_clean() && (has_moves_left || !self.sits_out_outage())
+        } else {
+            !matches!(self.verdict, Verdict::Partly | Verdict::Done)
+        };
+        self.plan_despite(|drawback| {
+            (drawback.concern.blocks() == Blocks::StalledStep && !is_stalled)
+                || is_accepted(drawback)
         })
+    }
+
+    /// Whether a rebalance leaves replicas down only because their services are held, and no base has stopped.
+    fn sits_out_outage(&self) -> bool {
+        let check = &self.safety.check_after;
+        let held: BTreeSet<_> = self.plan.held().collect();
+        let mut down = check.loads().iter().filter(|load| !load.up && load.load > 0).peekable();
+        down.peek().is_some()
+            && down.all(|load| held.contains(load.name()))
+            && check.without_quorum() == 0
     }
 
     /// For a rebalance that isn't [approved](Self::approved_plan): the plan that only replaces the

@@ -150,12 +150,12 @@ impl Case<'_> {
     }
 
     /// The options that also hold the bases `immovable`. The held bases ascend, and include only
-    /// bases that the wish may change.
+    /// bases that the wish may change. The rules state their replicas.
     pub(super) fn holding(&self, immovable: &[Base]) -> RebalanceOptions {
         let all_immovable = self.options.immovable_bases.iter().chain(immovable).copied();
         let mut options = self.options.with_immovable(all_immovable);
         options.retain_holds(self.may_change());
-        options
+        options.rules(self.options.rules.pinned())
     }
 
     pub(super) fn apply(&self, plan: &Plan) -> PrefixMapping {

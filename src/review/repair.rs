@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 
 use super::case::Case;
+use super::concern::Blocks;
 use super::{Concern, Review, Wish};
 use crate::check::ServiceLoad;
 use crate::cluster::{Base, Domain, Level};
@@ -41,9 +42,8 @@ impl Review {
     }
 
     fn stops_repairs(&self) -> bool {
-        use Concern::{EmptyStart, LastCopies, NewBases, Running};
-        let is_grave = |concern| matches!(concern, EmptyStart | NewBases | LastCopies | Running);
-        self.is_for_other_cluster() || self.warnings().any(|warning| is_grave(warning.concern))
+        self.is_for_other_cluster()
+            || self.warnings().any(|warning| warning.concern.blocks() == Blocks::Repair)
     }
 }
 

@@ -79,11 +79,11 @@ impl Setup {
                 let joined = usize::from(self.options.rules.replicas()) + 1;
                 let are_joined =
                     || *replicas == joined && self.mapping.rows().all(|row| row.len() <= joined);
-                self.states_replicas || (self.run.is_some() && are_joined())
+                self.options.rules.get_replicas().is_some() || (self.run.is_some() && are_joined())
             }
-            Mistake::StrayPrefixes { .. } => self.states_digits,
+            Mistake::StrayPrefixes { .. } => self.stated.digits.is_some(),
             // With as many services as replicas, all bases are alike for any digits.
-            Mistake::FewerDigits { fits, .. } => self.states_digits && fits.get() == 0,
+            Mistake::FewerDigits { fits, .. } => self.stated.digits.is_some() && fits.get() == 0,
             _ => false,
         }
     }
@@ -100,7 +100,10 @@ impl Setup {
     ///
     /// A [`Refusal`] with the reason why there is no plan, and the changes that give one.
     pub fn review(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
-        self.require_own_topology().map_err(Refusal::new)?;
+        self.clone().applied().map_err(Refusal::new)?.review_applied(wish)
+    }
+
+    fn review_applied(&self, wish: &Wish) -> Result<Review, Box<Refusal>> {
         let resolved = self.resolve(wish);
         let mistakes = self.mistakes_for(wish, resolved.as_ref().unwrap_or(&Wish::default()));
         let has_dead_bases = |mistake: &Mistake| matches!(mistake, Mistake::DeadBases { .. });
@@ -213,7 +216,6 @@ impl Setup {
             topology: topology.into(),
             options,
             wish,
-            states_replicas: self.states_replicas,
             needs_unlocking: false,
             location_warnings: &[],
         })

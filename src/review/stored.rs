@@ -30,10 +30,9 @@ impl Plan {
             mapping: &mapping,
             shared: &Shared::default(),
             topology: self.weigh(topology).into_owned().into(),
-            options: RebalanceOptions::new(rules.unwrap_or_default()).tolerance(tolerance),
+            options: RebalanceOptions::new(rules.unwrap_or_default().pinned()).tolerance(tolerance),
             // A check looks for no better plan.
             wish: Wish::check(),
-            states_replicas: true,
             needs_unlocking: false,
             location_warnings: &Drawback::of_locations_beside(&mapping, topology, &drained),
         };

@@ -14,7 +14,6 @@ mod lists;
 mod lookup;
 mod scalar;
 mod text;
-mod uncompared;
 
 pub use limit::Limit;
 pub use text::WordError;
@@ -32,4 +31,3 @@ pub(crate) use scalar::Scalar;
 #[cfg(feature = "review")]
 pub(crate) use scalar::flat;
 pub(crate) use text::{Listed, Shown, first_few, lower_case, padded, read_whole, read_word};
-pub(crate) use uncompared::Uncompared;

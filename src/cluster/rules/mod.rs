@@ -5,7 +5,6 @@ mod error;
 mod object;
 
 use std::fmt;
-use std::hash::{Hash, Hasher};
 use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
@@ -38,12 +37,12 @@ pub(crate) use object::{AtMost, RulesObject};
 /// and no domain has more of them than its cap. All operations and the check use the rules in this
 /// sense.
 ///
+/// The [default](Rules::default) states no number of replicas. An operation then takes the number that all
+/// bases of its mapping have, or 3 if that is more. If most bases have another number, a plan is an error,
+/// and a check takes their number.
+///
 /// [`Rules::new`] and the setters reject rules that no base could satisfy. Whether a topology can
 /// satisfy them is checked by [`Shares::new`](crate::reports::Shares::new) and every operation.
-///
-/// Two rules are equal if they have the same effect on every operation. So these are equal: two
-/// caps of `replicas` or more, and two degradations that set the same cap. Getters and error
-/// messages can still differ.
 ///
 /// Rules print as one line. With serde, they are an object. Absent keys have their defaults, and
 /// unknown keys are an error.
@@ -60,7 +59,8 @@ pub(crate) use object::{AtMost, RulesObject};
 ///
 /// let json = r#"{"replicas":3,"min_dist":1,"level":"cluster","degradation":0,"at_most":{"rack":2}}"#;
 /// assert_eq!(serde_json::to_string(&rules)?, json);
-/// assert_eq!(serde_json::from_str::<Rules>(r#"{"at_most": {"rack": 2}}"#)?, rules);
+/// let unstated: Rules = serde_json::from_str(r#"{"at_most": {"rack": 2}}"#)?;
+/// assert_eq!((unstated.get_replicas(), unstated.with_replicas(3)?), (None, rules));
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 ///
@@ -75,10 +75,10 @@ pub(crate) use object::{AtMost, RulesObject};
 /// };
 /// assert_eq!(RULES.quorum(), 2);
 /// ```
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(into = "RulesObject", try_from = "RulesObject")]
 pub struct Rules {
-    replicas: NonZeroU16,
+    replicas: Replicas,
     min_dist: MinDist,
     level: LoadLevel,
     degradation: u16,
@@ -87,12 +87,19 @@ pub struct Rules {
     spread: bool,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+enum Replicas {
+    Stated(NonZeroU16),
+    /// Nobody has stated a number. This one counts until a mapping shows another.
+    Assumed(NonZeroU16),
+}
+
 impl Rules {
     /// The levels that have a default cap, the coarsest first.
     pub(crate) const CAPPED_LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
 
     const DEFAULT: Self = Self {
-        replicas: const { NonZeroU16::new(3).unwrap() },
+        replicas: Replicas::Assumed(const { NonZeroU16::new(3).unwrap() }),
         min_dist: MinDist::VOLUME,
         level: LoadLevel::Cluster,
         degradation: 0,
@@ -320,7 +327,7 @@ impl Rules {
         Self::CAPPED_LEVELS.into_iter().fold(self, state)
     }
 
-    /// Changes the number of replicas. The stated caps keep their numbers.
+    /// States the number of replicas. The stated caps keep their numbers.
     ///
     /// # Errors
     ///
@@ -343,7 +350,24 @@ impl Rules {
             return Err(RulesError::TooManyReplicas);
         }
         // The setter checks the degradation against the new number of replicas.
-        Self { replicas, ..self }.degradation(self.degradation)
+        Self { replicas: Replicas::Stated(replicas), ..self }.degradation(self.degradation)
+    }
+
+    /// The same rules with another assumed number of replicas, unless they state one.
+    pub(crate) fn assuming(self, replicas: u16) -> Result<Self, RulesError> {
+        let Replicas::Assumed(_) = self.replicas else { return Ok(self) };
+        let rules = self.with_replicas(replicas)?;
+        Ok(Self { replicas: Replicas::Assumed(rules.count()), ..rules })
+    }
+
+    /// The same rules for any mapping: they state their number of replicas.
+    pub(crate) const fn pinned(self) -> Self {
+        Self { replicas: Replicas::Stated(self.count()), ..self }
+    }
+
+    const fn count(self) -> NonZeroU16 {
+        let (Replicas::Stated(count) | Replicas::Assumed(count)) = self.replicas;
+        count
     }
 
     /// States a cap with which every base keeps its quorum if any `losses` domains of a level fail, unless
@@ -378,10 +402,17 @@ impl Rules {
         smallest_cap
     }
 
-    /// The [wanted number](Rules::new) of replicas, at least 1.
+    /// The [wanted number](Rules::new) of replicas, at least 1. If none is stated, it is 3, or the number
+    /// that a `Setup` has found in its mapping.
     #[must_use]
     pub const fn replicas(self) -> u16 {
-        self.replicas.get()
+        self.count().get()
+    }
+
+    /// The stated number of replicas. `None` if the mapping decides.
+    #[must_use]
+    pub const fn get_replicas(self) -> Option<u16> {
+        if matches!(self.replicas, Replicas::Stated(_)) { Some(self.replicas()) } else { None }
     }
 
     /// The [minimum distance](Rules::min_dist) between two replicas of a base.
@@ -524,48 +555,12 @@ impl Rules {
             CapRule::MinDist | CapRule::Degradation => None,
         }
     }
-
-    fn effect(self) -> Effect {
-        let caps_by_level = |rule| Level::ALL.map(|level| self.cap_of(rule, level));
-        Effect {
-            replicas: self.replicas(),
-            load_level: self.level,
-            caps: CapRule::ALL.map(caps_by_level),
-            is_stated: Self::CAPPED_LEVELS.map(|level| self.get_at_most(level).is_some()),
-            spread: self.spread,
-        }
-    }
 }
 
-/// The values that decide whether two rules are equal.
-#[derive(PartialEq, Eq, Hash)]
-struct Effect {
-    replicas: u16,
-    load_level: LoadLevel,
-    /// By rule, then by level.
-    caps: [[Option<u16>; 4]; CapRule::ALL.len()],
-    is_stated: [bool; 3],
-    spread: bool,
-}
-
-/// Three replicas, as far apart as the cluster allows.
+/// The replicas of the mapping, or else three, as far apart as the cluster allows.
 impl Default for Rules {
     fn default() -> Self {
         Self::DEFAULT
-    }
-}
-
-impl PartialEq for Rules {
-    fn eq(&self, other: &Self) -> bool {
-        self.effect() == other.effect()
-    }
-}
-
-impl Eq for Rules {}
-
-impl Hash for Rules {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        self.effect().hash(state);
     }
 }
 
@@ -573,7 +568,7 @@ impl fmt::Display for Rules {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let plural = if self.replicas() == 1 { "" } else { "s" };
         let mut parts = vec![
-            format!("{} replica{plural}", self.replicas),
+            format!("{} replica{plural}", self.replicas()),
             format!("min_dist {}", self.min_dist),
             format!("level {}", self.level),
         ];

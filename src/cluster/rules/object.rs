@@ -10,10 +10,14 @@ use super::{Rules, RulesError};
 use crate::cluster::location::{Level, LocationError, MinDist};
 
 /// The object that serde reads and writes.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(default = "RulesObject::absent_keys", deny_unknown_fields)]
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
 pub(crate) struct RulesObject {
-    pub(crate) replicas: u16,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) replicas: Option<u16>,
+    /// The number of a mapping, if none is stated. `None` for the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) assumed_replicas: Option<u16>,
     pub(crate) min_dist: MinDist,
     pub(crate) level: Option<LoadLevel>,
     pub(crate) degradation: u16,
@@ -106,18 +110,13 @@ impl From<[Option<u16>; 4]> for AtMost {
     }
 }
 
-impl RulesObject {
-    /// The defaults of absent keys.
-    fn absent_keys() -> Self {
-        Rules::DEFAULT.into()
-    }
-}
-
 impl From<Rules> for RulesObject {
     fn from(rules: Rules) -> Self {
         let Rules { replicas, min_dist, level, degradation, at_most, spread } = rules;
+        let is_found = rules.get_replicas().is_none() && replicas != Rules::DEFAULT.replicas;
         Self {
-            replicas: replicas.get(),
+            replicas: rules.get_replicas(),
+            assumed_replicas: is_found.then(|| rules.replicas()),
             min_dist,
             level: Some(level),
             degradation,
@@ -132,12 +131,16 @@ impl TryFrom<RulesObject> for Rules {
     type Error = RulesError;
 
     fn try_from(object: RulesObject) -> Result<Self, RulesError> {
-        let RulesObject { replicas, min_dist, level, degradation, at_most, bare_caps, spread } =
-            object;
-        let level = level.unwrap_or(Self::DEFAULT.level);
+        let RulesObject { min_dist, degradation, at_most, bare_caps, spread, .. } = &object;
+        let level = object.level.unwrap_or(Self::DEFAULT.level);
         // The setters reject the values that no base could satisfy.
-        let mut rules = Self { min_dist, level, spread, ..Self::new(replicas)? };
-        rules = rules.degradation(degradation)?;
+        let counted = match object.replicas {
+            Some(replicas) => Self::new(replicas)?,
+            None => Self::DEFAULT
+                .assuming(object.assumed_replicas.unwrap_or(Self::DEFAULT.replicas()))?,
+        };
+        let mut rules = Self { min_dist: *min_dist, level, spread: *spread, ..counted };
+        rules = rules.degradation(*degradation)?;
 
         for (capped_level, cap) in Level::ALL.into_iter().zip(at_most.by_level()) {
             if let Some(cap) = cap {

@@ -6,15 +6,15 @@ use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32, NonZeroU64};
 use std::sync::Arc;
 
-use serde::de::{Deserializer, Error, Unexpected, Visitor};
+use serde::de::{Deserializer, Error, IgnoredAny, Unexpected, Visitor};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
-use crate::cluster::size::Unit;
-use crate::util::{Shown, Uncompared, padded};
+use crate::cluster::size::{Size, Unit};
+use crate::util::{Shown, padded};
 
-pub(crate) use sizes::{WeightOrigin, scale_weights};
+pub(crate) use sizes::{WeightOrigin, has_unweighed, scale_weights, weigh_by_sizes};
 
 /// A meta1 server: its address, location, score and state.
 ///
@@ -22,20 +22,17 @@ pub(crate) use sizes::{WeightOrigin, scale_weights};
 /// If a service is *down*, nothing can be copied from it either. If it is *put-locked*, it keeps
 /// its bases and gets no new ones.
 ///
-/// [`Service::with_weight`] gives larger services more bases, and [`Service::with_max_load`] limits
-/// their number.
+/// [`Service::with_size`] or [`Service::with_weight`] gives larger services more bases, and
+/// [`Service::with_max_load`] limits their number.
 ///
 /// With serde, a service is an object: `{"address": …, "id": …, "location":
-/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "weight": …, "max_load": …}`.
+/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "size": "4 TB", "weight": …, "max_load": …}`.
 /// Only `address` and `location` are required. Absent keys have the defaults of [`Service::new`],
-/// and keys with default values are not written, except `score`. An empty address is an error.
+/// and keys with default values are not written, except `score`. An unknown key is an error, and so is an
+/// empty address. Lists, sizes and drains add keys that say where a weight or a score is from.
 ///
-/// Drains and rules files can add three keys, which equality ignores: `listed_score` (the score
-/// before a drain), `unscaled_weight`, and `own_weight` (false if a replacement may change the
-/// weight). What only reviews and reports use is left out: slots, and the unit and origin of the weight.
-///
-/// To read a list with sizes, or one of the conscience or of OpenIO's command line, use
-/// [`read_services`](crate::read_services). Serde alone reads no sizes.
+/// To read a list of the conscience or of OpenIO's command line, or one with other keys, use
+/// [`read_services`](crate::read_services).
 ///
 /// Clones share their strings, so cloning is cheap.
 ///
@@ -60,6 +57,7 @@ pub(crate) use sizes::{WeightOrigin, scale_weights};
 /// ```
 #[doc(alias = "node")]
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Service {
     #[serde(deserialize_with = "read_address")]
     address: Arc<str>,
@@ -77,24 +75,30 @@ pub struct Service {
     weight: NonZeroU16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
-    /// The score before the service was drained. A drained service equals one with score 0.
-    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
-    listed_score: Uncompared<Option<u32>>,
+    /// A size that no topology has turned into a weight yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    size: Option<Box<Size>>,
+    /// The score before the service was drained.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    listed_score: Option<u32>,
     /// The slots in the list of services, separated by commas.
-    #[serde(skip)]
-    slots: Uncompared<Option<Arc<str>>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    slots: Option<Arc<str>>,
     /// Whether the list or the rules state the weight. `None` if the weight shows it: in a list, 1
     /// means that the service has no weight.
-    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
-    own_weight: Uncompared<Option<bool>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    own_weight: Option<bool>,
     /// The number that `weight` was scaled from, if they differ.
-    #[serde(default, skip_serializing_if = "Uncompared::is_none")]
-    unscaled_weight: Uncompared<Option<DecimalWeight>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unscaled_weight: Option<DecimalWeight>,
     /// The unit of that number.
-    #[serde(skip)]
-    weight_unit: Uncompared<Option<Unit>>,
-    #[serde(skip)]
-    weight_origin: Uncompared<WeightOrigin>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    weight_unit: Option<Unit>,
+    #[serde(default, skip_serializing_if = "WeightOrigin::is_plain")]
+    weight_origin: WeightOrigin,
+    /// The first service of a stored topology carries the rules of this topology.
+    #[serde(default, skip_serializing, deserialize_with = "skip_value")]
+    topology: (),
 }
 
 const fn default_score() -> i64 {
@@ -139,6 +143,10 @@ impl Visitor<'_> for WeightVisitor {
     }
 }
 
+fn skip_value<'de, D: Deserializer<'de>>(reader: D) -> Result<(), D::Error> {
+    IgnoredAny::deserialize(reader).map(drop)
+}
+
 fn read_address<'de, D: Deserializer<'de>>(reader: D) -> Result<Arc<str>, D::Error> {
     let address = Arc::<str>::deserialize(reader)?;
     if address.is_empty() {
@@ -169,12 +177,14 @@ impl Service {
             put_locked: false,
             weight: default_weight(),
             max_load: None,
-            listed_score: Uncompared(None),
-            slots: Uncompared(None),
-            own_weight: Uncompared(None),
-            unscaled_weight: Uncompared(None),
-            weight_unit: Uncompared(None),
-            weight_origin: Uncompared(WeightOrigin::Plain),
+            size: None,
+            listed_score: None,
+            slots: None,
+            own_weight: None,
+            unscaled_weight: None,
+            weight_unit: None,
+            weight_origin: WeightOrigin::Plain,
+            topology: (),
         }
     }
 
@@ -189,7 +199,7 @@ impl Service {
     #[must_use]
     pub fn with_score(mut self, score: i64) -> Self {
         self.score = score;
-        self.listed_score = Uncompared(None);
+        self.listed_score = None;
         self
     }
 
@@ -197,8 +207,8 @@ impl Service {
     pub(crate) fn drained(self) -> Self {
         let current_score = u32::try_from(self.score).unwrap_or(0);
         // A second drain must not forget the score from before the first.
-        let listed_score = self.listed_score.0.or(Some(current_score));
-        Self { score: 0, listed_score: Uncompared(listed_score), ..self }
+        let listed_score = self.listed_score.or(Some(current_score));
+        Self { score: 0, listed_score, ..self }
     }
 
     pub(crate) fn with_location(self, location: Location) -> Self {
@@ -206,22 +216,22 @@ impl Service {
     }
 
     pub(crate) fn with_slots(self, slots: Option<&str>) -> Self {
-        Self { slots: Uncompared(slots.map(Arc::from)), ..self }
+        Self { slots: slots.map(Arc::from), ..self }
     }
 
     /// The slots that the list of services has for it.
     pub(crate) fn slots(&self) -> impl Iterator<Item = &str> {
-        self.slots.0.iter().flat_map(|slots| slots.split(',')).map(str::trim)
+        self.slots.iter().flat_map(|slots| slots.split(',')).map(str::trim)
     }
 
     /// The score of a drained service before it was drained, if that was above 0.
     pub(crate) fn listed_score(&self) -> Option<i64> {
-        self.listed_score.0.filter(|&score| score > 0).map(i64::from)
+        self.listed_score.filter(|&score| score > 0).map(i64::from)
     }
 
     /// Whether the service is down or has the score 0, although nobody has drained it.
     pub(crate) const fn is_unready(&self) -> bool {
-        !self.is_available() && self.listed_score.0.is_none()
+        !self.is_available() && self.listed_score.is_none()
     }
 
     /// The same service if it is up, and has a score.
@@ -248,13 +258,14 @@ impl Service {
     /// Within a domain of the rules' [level](crate::Rules::level), loads are proportional to
     /// weights, as far as the rules allow ([`Shares`](crate::reports::Shares)). Only proportions count: 7
     /// for all services is the same as 1 for all. The domains of the level get equal loads,
-    /// whatever the weights of their services.
+    /// whatever the weights of their services. If other services have sizes, a weight counts in their unit.
     #[must_use]
     pub fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
-        self.own_weight = Uncompared(None);
-        self.unscaled_weight = Uncompared(None);
-        self.weight_origin = Uncompared(WeightOrigin::Plain);
+        self.size = None;
+        self.own_weight = None;
+        self.unscaled_weight = None;
+        self.weight_origin = WeightOrigin::Plain;
         self
     }
 
@@ -262,24 +273,30 @@ impl Service {
     pub(crate) fn with_weight_as(self, weight: NonZeroU16, is_stated: bool) -> Self {
         // Without the flag, a weight counts as stated unless it is 1.
         let flag = (is_stated == (weight.get() == 1)).then_some(is_stated);
-        Self { own_weight: Uncompared(flag), ..self.with_weight(weight) }
+        Self { own_weight: flag, ..self.with_weight(weight) }
     }
 
     /// Records the number that the weight was scaled from.
     pub(crate) fn with_unscaled_weight(self, number: DecimalWeight) -> Self {
         let is_scaled = number.whole() != Some(self.weight.into());
-        Self { unscaled_weight: Uncompared(is_scaled.then_some(number)), ..self }
+        Self { unscaled_weight: is_scaled.then_some(number), ..self }
     }
 
     /// Sets the weight of another service as the default weight of this one.
     pub(crate) fn with_weight_of(self, other: &Self) -> Self {
-        self.with_weight_as(other.weight, false).with_unscaled_weight(other.unscaled_weight())
+        let heir =
+            self.with_weight_as(other.weight, false).with_unscaled_weight(other.unscaled_weight());
+        // An inherited size of 1 must not look like a missing one.
+        Self {
+            unscaled_weight: other.size().map(|size| size.number).or(heir.unscaled_weight),
+            ..heir
+        }
     }
 
     /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
     /// service that it replaces.
     pub(crate) const fn has_own_weight(&self) -> bool {
-        match self.own_weight.0 {
+        match self.own_weight {
             Some(is_own) => is_own,
             None => self.weight.get() > 1,
         }
@@ -357,7 +374,7 @@ impl Service {
     /// number after [scaling](crate::input::DecimalWeight::scale).
     #[must_use]
     pub fn unscaled_weight(&self) -> DecimalWeight {
-        self.unscaled_weight.0.unwrap_or_else(|| NonZeroU64::from(self.weight).into())
+        self.unscaled_weight.unwrap_or_else(|| NonZeroU64::from(self.weight).into())
     }
 
     /// The maximum number of bases: see [`Service::with_max_load`].

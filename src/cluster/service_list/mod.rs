@@ -275,7 +275,7 @@ impl ServiceList {
         let mut service = Service::new(address, location)
             .with_score(score)
             .with_put_locked(state.is_put_locked)
-            .with_slots(fields.get(&["tag.slots", "Slots"]).text())
+            .with_slots(fields.get(&["tag.slots", "Slots", "slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
             .with_max_load(read_max_load(address, fields)?);

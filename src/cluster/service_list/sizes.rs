@@ -1,7 +1,6 @@
 //! The sizes of a list. They are read by whole columns, since the other cells decide what a cell means.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use super::fields::{Field, Fields};
 use super::keys::{SizeKey, Value, absent_key_hint, own_values, value_of};
@@ -94,20 +93,22 @@ impl Candidates {
             cells[cell.service] = Some((cell, reading.and_then(|size| column.convert(size, unit))));
         }
 
-        let absent = self.absent_error(column).map(Arc::new);
+        let absent = self.absent_error(column).map(WeightOrigin::bad_cell);
         for ((service, cell), &line) in services.iter_mut().zip(cells).zip(&self.lines) {
             service.set_weight_unit(unit);
             let place = Place { line, address: service.address(), key: &column.key };
-            let error = match (cell, &absent) {
+            let origin = match (cell, &absent) {
                 (Some((_, Ok((number, origin)))), _) => {
                     service.set_number(number, origin);
                     continue;
                 }
-                (Some((cell, Err(error))), _) => place.error(Some(&cell.text), error).into(),
-                (None, Some(absent)) => Arc::clone(absent),
-                (None, None) => place.error(None, InputError::default()).into(),
+                (Some((cell, Err(error))), _) => {
+                    WeightOrigin::bad_cell(place.error(Some(&cell.text), error))
+                }
+                (None, Some(absent)) => absent.clone(),
+                (None, None) => WeightOrigin::bad_cell(place.error(None, InputError::default())),
             };
-            service.unset_number(WeightOrigin::BadCell(error));
+            service.unset_number(origin);
         }
         scale_weights(services);
     }

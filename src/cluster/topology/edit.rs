@@ -144,9 +144,7 @@ impl Topology {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn with(&self, service: Service) -> Result<Self, TopologyError> {
-        let larger = self.with_services(self.services.iter().cloned().chain([service]))?;
-        // No rules file has given the new service its weight and its limits.
-        Ok(Self { stamp: None, ..larger })
+        Ok(self.with_services(self.services.iter().cloned().chain([service]))?.weighed_by_sizes())
     }
 
     /// A topology of other services, with the same rules for domains.
@@ -154,12 +152,12 @@ impl Topology {
         &self,
         services: impl IntoIterator<Item = Service>,
     ) -> Result<Self, TopologyError> {
-        Ok(Self::new(services)?.with_rules_of(self))
+        Ok(Self::from_vec(services.into_iter().collect())?.with_rules_of(self))
     }
 
     fn with_rules_of(self, other: &Self) -> Self {
-        let Self { joining, stamp, gaps, .. } = other.clone();
-        Self { joining, stamp, gaps, ..self }.with_named_caps(other.named_caps().clone())
+        let Self { joining, gaps, .. } = other.clone();
+        Self { joining, gaps, ..self }.with_named_caps(other.named_caps().clone())
     }
 
     /// The same topology without some services, as if they had never been listed.
@@ -315,7 +313,7 @@ impl Topology {
         weight: NonZeroU16,
     ) -> Result<Self, TopologyError> {
         let services = self.select_all(names)?;
-        Ok(self.with_each(&services, |service| service.with_weight(weight)))
+        Ok(self.with_each(&services, |service| service.with_weight(weight)).weighed_by_sizes())
     }
 
     /// The same topology with another [weight](crate::Service::with_weight) for one service, given
@@ -327,6 +325,6 @@ impl Topology {
     ///
     /// [`TopologyError::UnknownService`] if no service has this name.
     pub fn with_weight(&self, name: &str, weight: NonZeroU16) -> Result<Self, TopologyError> {
-        self.edited(name, |service| service.with_weight(weight))
+        Ok(self.edited(name, |service| service.with_weight(weight))?.weighed_by_sizes())
     }
 }

@@ -37,10 +37,9 @@ pub use planned::service_label;
 /// A topology is a value: each edit returns a new one. A clone takes `O(services)`, and shares all
 /// strings and domains.
 ///
-/// With serde, a topology is the list of its services. If it has [caps](Topology::with_at_most), or
-/// values of a rules file for [planned services](Topology::imagine), the first service has the key
-/// `"topology": {"type": "rules", "at_most": …, "joining": …}`. Readers of services ignore this key.
-/// Equality compares the services and these rules.
+/// With serde, a topology is the list of its services. If it has [caps](Topology::with_at_most), values of a
+/// rules file for [planned services](Topology::imagine), or [gaps](Topology::with_states_of), the first
+/// service has them under the key `topology`. Readers of services ignore this key. Equality compares all this.
 ///
 /// # Examples
 ///
@@ -70,8 +69,6 @@ pub struct Topology {
     caps: Arc<NamedCaps>,
     /// `None` unless a rules file has made the topology.
     joining: Option<Arc<JoiningRules>>,
-    /// Shared by a topology to which rules have given weights or limits, and by its edits.
-    stamp: Option<Arc<()>>,
     gaps: states::Gaps,
 }
 
@@ -148,7 +145,8 @@ impl Places {
 }
 
 impl Topology {
-    /// Creates a topology from services in any order. There can be none.
+    /// Creates a topology from services in any order. There can be none. Their [sizes](Service::with_size)
+    /// become weights.
     ///
     /// Takes `O(services * log(services))`.
     ///
@@ -173,7 +171,7 @@ impl Topology {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn new(services: impl IntoIterator<Item = Service>) -> Result<Self, TopologyError> {
-        Self::from_vec(services.into_iter().collect())
+        Ok(Self::from_vec(services.into_iter().collect())?.weighed_by_sizes())
     }
 
     // Not generic, so it is compiled once.
@@ -198,7 +196,6 @@ impl Topology {
             places: Arc::new(places),
             caps: Arc::default(),
             joining: None,
-            stamp: None,
             gaps: states::Gaps::default(),
         }
     }

@@ -45,7 +45,10 @@ fn finest<'a, T>(by_domain: &'a BTreeMap<String, T>, name: &str) -> Option<&'a T
 
 impl Topology {
     pub(crate) fn with_joining_rules(self, rules: JoiningRules) -> Self {
-        Self { joining: Some(Arc::new(rules)), ..self }
+        let says_more = !rules.max_loads.is_empty()
+            || !rules.weights.is_empty()
+            || rules.max_load != self.usual_max_load();
+        Self { joining: says_more.then(|| Arc::new(rules)), ..self }
     }
 
     /// Without rules, a service that joins gets the maximum load of most services.

@@ -1,13 +1,32 @@
 //! The sizes of the services of a topology.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::Topology;
 use crate::cluster::decimal_weight::DecimalWeight;
-use crate::cluster::service::{Service, WeightOrigin};
+use crate::cluster::service::{Service, WeightOrigin, has_unweighed, weigh_by_sizes};
 use crate::cluster::size::{Size, Unit};
 
 impl Topology {
+    /// The topology in which all weights follow from the sizes, after a service has joined or got a weight.
+    pub(crate) fn weighed_by_sizes(mut self) -> Self {
+        if has_unweighed(&self.services) {
+            weigh_by_sizes(Arc::make_mut(&mut self.services).as_mut_slice());
+            // The weights for planned services need the new scale too.
+            let models =
+                self.joining.iter_mut().flat_map(|rules| Arc::make_mut(rules).weights.values_mut());
+            for model in models {
+                let is_like =
+                    |service: &&Service| service.unscaled_weight() == model.unscaled_weight();
+                if let Some(rescaled) = self.services.iter().find(is_like) {
+                    model.clone_from(rescaled);
+                }
+            }
+        }
+        self
+    }
+
     /// The sizes of the services by address, or else their weights if these differ. Planned services,
     /// and those without a size, are left out.
     #[must_use]

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use itertools::Itertools;
+use serde::{Deserialize, Serialize};
 
 use super::{Topology, TopologyError};
 use crate::cluster::service::Service;
 
 /// The signs that a topology lacks services of its cluster.
-#[derive(Debug, Clone, Default)]
-#[cfg_attr(not(feature = "review"), expect(dead_code, reason = "only the guards read them"))]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Gaps {
     /// The names of services that are known to be up, although the topology lacks them. They ascend.
     up: Arc<[String]>,

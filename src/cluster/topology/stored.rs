@@ -9,6 +9,7 @@ use serde::ser::SerializeSeq;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
 
+use super::states::Gaps;
 use super::{JoiningRules, Topology};
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
@@ -32,6 +33,8 @@ struct RulesEntry {
     /// `None` if a planned service gets the values of most services.
     #[serde(skip_serializing_if = "Option::is_none")]
     joining: Option<Joining>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gaps: Option<Gaps>,
 }
 
 /// The values of [`JoiningRules`] that a planned service gets.
@@ -52,24 +55,20 @@ struct DomainWeight {
 
 impl RulesEntry {
     fn of(topology: &Topology) -> Self {
-        Self { at_most: topology.named_caps().clone(), joining: Joining::of(topology) }
+        let gaps = Some(&topology.gaps).filter(|&gaps| *gaps != Gaps::default()).cloned();
+        Self { at_most: topology.named_caps().clone(), joining: Joining::of(topology), gaps }
     }
 
     fn apply(self, topology: Topology) -> Topology {
-        let capped = topology.with_named_caps(self.at_most);
-        match self.joining {
-            Some(joining) => capped.with_joining_rules(joining.into_rules()),
-            None => capped,
-        }
+        let joining = self.joining.map(|joining| joining.into_rules().into());
+        Topology { joining, gaps: self.gaps.unwrap_or_default(), ..topology }
+            .with_named_caps(self.at_most)
     }
 }
 
 impl Joining {
     fn of(topology: &Topology) -> Option<Self> {
         let JoiningRules { max_load, max_loads, weights } = topology.joining.as_deref()?;
-        if max_loads.is_empty() && weights.is_empty() && *max_load == topology.usual_max_load() {
-            return None;
-        }
         let weights = weights.iter().map(|(domain, model)| DomainWeight {
             domain: domain.clone(),
             weight: model.weight(),
@@ -114,9 +113,9 @@ struct Entry {
     carried_rules: Option<serde_json::Result<Box<RulesEntry>>>,
 }
 
-/// The keys of a [`Service`] and of the rules. Other keys of an entry take no memory.
+/// The keys of a [`Service`] and of the rules.
 #[derive(Default, Serialize, Deserialize)]
-#[serde(default, expecting = "an entry of a topology")]
+#[serde(default, deny_unknown_fields, expecting = "an entry of a topology")]
 struct KnownKeys {
     address: Value,
     id: Value,
@@ -126,13 +125,18 @@ struct KnownKeys {
     put_locked: Value,
     weight: Value,
     max_load: Value,
+    size: Value,
     listed_score: Value,
+    slots: Value,
     own_weight: Value,
     unscaled_weight: Value,
+    weight_unit: Value,
+    weight_origin: Value,
     topology: Value,
     r#type: Value,
     at_most: Value,
     joining: Value,
+    gaps: Value,
 }
 
 impl<'de> Deserialize<'de> for Entry {
@@ -183,6 +187,7 @@ impl fmt::Debug for Topology {
             .field("services", &Brief(self.services()))
             .field("at_most", &Brief(self.named_caps()))
             .field("joining", &Joining::of(self))
-            .finish()
+            .field("gaps", &self.gaps)
+            .finish_non_exhaustive()
     }
 }

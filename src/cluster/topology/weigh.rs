@@ -12,17 +12,6 @@ use crate::util::Shown;
 const OTHER_UNIT: u128 = 100;
 
 impl Topology {
-    /// Marks the topology and its edits, if it has weights or limits that another topology would lack.
-    pub(crate) fn stamped(self) -> Self {
-        let has_limits = self.has_max_loads() || !self.named_caps().is_empty();
-        let has_values = self.has_sizes() || has_limits || self.joining.is_some();
-        Self { stamp: has_values.then(Arc::default), ..self }
-    }
-
-    pub(crate) const fn stamp(&self) -> Option<&Arc<()>> {
-        self.stamp.as_ref()
-    }
-
     /// Says that two of the services which `counts` accepts seem to have sizes in different units, if
     /// so. Also returns them. Sizes that were written with their units are as they are meant.
     pub(crate) fn mixed_units(

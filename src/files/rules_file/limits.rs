@@ -158,7 +158,7 @@ impl RulesFile {
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn cap(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
-        let replicas = self.replicas.or(plan.goal().map(|goal| goal.rules().replicas()));
+        let replicas = plan.goal().map(|goal| goal.rules().replicas());
         let rules = self.rules_with(replicas).map_err(|error| InputError::of(&error))?;
         let naming = Naming { cluster: topology, mapping: None };
         let mut caps = naming.caps(&self.current(naming).0)?;
@@ -234,7 +234,7 @@ impl Naming<'_> {
         };
         let common_max = file.max_load.get(ALL_SERVICES).copied();
         let mut rules = JoiningRules {
-            max_load: common_max.or(self.cluster.usual_max_load()),
+            max_load: common_max.or(self.cluster.joining_rules().max_load),
             ..JoiningRules::default()
         };
         for (name, &max_load) in file.max_load.iter().filter(|(name, _)| *name != ALL_SERVICES) {

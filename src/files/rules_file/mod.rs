@@ -161,11 +161,12 @@ impl RulesFile {
     ///
     /// [`RulesError`] if no base could ever satisfy them.
     pub fn rules(&self) -> Result<Rules, RulesError> {
-        self.rules_with(self.replicas)
+        self.rules_with(None)
     }
 
-    fn rules_with(&self, replicas: Option<u16>) -> Result<Rules, RulesError> {
-        let replicas = replicas.unwrap_or(Rules::default().replicas());
+    /// The rules that assume some replicas, unless the file states them.
+    fn rules_with(&self, assumed_replicas: Option<u16>) -> Result<Rules, RulesError> {
+        let replicas = self.replicas.or(assumed_replicas).unwrap_or(Rules::default().replicas());
         let degradation = match self.degradation {
             None => 0,
             // This is `replicas - quorum`. With 0 replicas, the conversion below fails.
@@ -175,7 +176,8 @@ impl RulesFile {
         let caps = Level::ALL.map(|level| *self.at_most.as_ref()?.levels.get(&level)?);
 
         Rules::try_from(RulesObject {
-            replicas,
+            replicas: self.replicas,
+            assumed_replicas,
             min_dist: self.min_dist.unwrap_or_default(),
             level: self.level,
             degradation,
@@ -185,23 +187,13 @@ impl RulesFile {
         })
     }
 
-    /// The options of a rebalance: the rules, the tolerance, and what is drained and held.
-    pub(super) fn options(
-        &self,
-        naming: Naming<'_>,
-        mapping: &PrefixMapping,
-    ) -> Result<RebalanceOptions, InputError> {
-        let common = || u16::try_from(mapping.common_replicas()?).ok();
-        let replicas = self.replicas.or_else(|| common().max(Some(Rules::default().replicas())));
-        let rules = self.rules_with(replicas);
+    /// The options of a rebalance, without the names of services.
+    pub(super) fn options(&self, mapping: &PrefixMapping) -> Result<RebalanceOptions, InputError> {
+        let rules = self.rules_with(Some(mapping.implied_replicas()));
         let rules = rules.map_err(|error| InputError::of(&error).under(error.key()))?;
         let bases = self.bases(mapping.digits())?;
-        let drained = naming.all(&self.drained).map_err(|error| error.about(RuleKey::Drained))?;
-        let held = naming.all(&self.held).map_err(|error| error.about(RuleKey::Held))?;
         Ok(RebalanceOptions::new(rules)
             .tolerance(self.tolerance.unwrap_or_default())
-            .drain(drained)
-            .hold(held)
             .hold_bases(bases))
     }
 
@@ -343,15 +335,6 @@ impl<'de> Deserialize<'de> for Degradation {
 #[error("{} is not a degradation: expected a whole number, 0 to 65535, or auto", Shown(text))]
 pub struct DegradationError {
     text: String,
-}
-
-impl PrefixMapping {
-    /// The number of replicas that every base has, unless they differ. Missing bases don't count.
-    fn common_replicas(&self) -> Option<usize> {
-        let mut counts = self.rows().map(<[_]>::len).filter(|&count| count > 0);
-        let first = counts.next()?;
-        counts.all(|count| count == first).then_some(first)
-    }
 }
 
 impl InputError {

@@ -32,7 +32,7 @@ impl RulesFile {
     /// assert_eq!(serde_json::to_string(&rules)?, r#"{"size":{"a":"1 TB","b":"4 TB"}}"#);
     ///
     /// let setup = rules.setup(&sheet.without_sizes(), PrefixMapping::new(Digits::MAX))?;
-    /// assert_eq!(setup.topology, sheet);
+    /// assert_eq!(setup.topology.sizes(), sheet.sizes());
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     pub fn store_sizes(&mut self, cluster: &Topology) -> Result<(), InputError> {
@@ -73,7 +73,12 @@ impl RulesFile {
         }
         let has_sizes = cluster.services().iter().any(Service::has_size);
         let needs_size = |service: &Service| {
-            let has_bad_cell = matches!(service.weight_origin(), WeightOrigin::BadCell(_));
+            let has_bad_cell = match service.weight_origin() {
+                WeightOrigin::Absent => {
+                    self.size.is_empty() && self.weight_units().next().is_none()
+                }
+                origin => matches!(origin, WeightOrigin::BadCell(_)),
+            };
             !(service.has_own_weight() || service.is_imagined() || (has_sizes && has_bad_cell))
         };
         let knows_sizes = !self.size.is_empty() || self.weight_units().next().is_some();
@@ -117,10 +122,8 @@ impl RulesFile {
         if self.weight_from.is_none() || has_own_weights(cluster) || are_all_planned {
             return Ok(());
         }
-        let error = cluster.services().iter().find_map(|service| match service.weight_origin() {
-            WeightOrigin::BadCell(error) => Some(error.about_size()),
-            _ => None,
-        });
+        let error = cluster.services().iter().find_map(Service::reason_for_no_size);
+        let error = error.as_ref().map(InputError::about_size);
         let error = error.unwrap_or_else(|| {
             InputError::new("no service has a weight")
                 .with_hint("read the list with `RulesFile::list_options`")

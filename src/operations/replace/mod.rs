@@ -114,7 +114,9 @@ impl PrefixMapping {
             .iter()
             .map(|(old, new)| NamePair { old: old.as_ref(), new: new.as_ref() })
             .collect();
-        let mut rebalance = options.rebalance.clone().drain(names.iter().map(|pair| pair.old));
+        let mut rebalance = self
+            .options_of_plan(topology, &options.rebalance)?
+            .drain(names.iter().map(|pair| pair.old));
         // After the exchange, a dead base would look alive.
         if rebalance.dead == DeadBases::Leave {
             rebalance = rebalance.hold_bases(self.dead_bases(topology)).dead(DeadBases::Refuse);
@@ -187,7 +189,9 @@ impl ReplacePlanner<'_> {
         task: &Task<'_>,
     ) -> Result<Plan, RebalanceError> {
         let exchanged = self.exchange(task, &task.mapping).mapping;
-        let rest = exchanged.rebalance(self.topology, self.options)?;
+        let mut options = self.options.clone();
+        options.drain.retain(exchanged.knows(self.topology));
+        let rest = exchanged.rebalance(self.topology, &options)?;
         let after = exchanged.apply(&rest).expect("the plan is for this mapping");
 
         let rebalance_alone = task.solve(task.survey());
@@ -269,8 +273,11 @@ impl ReplacePlanner<'_> {
         task: &Task<'_>,
         mapping: &PrefixMapping,
     ) -> Result<PrefixMapping, DecommissionError> {
-        let services = self.pairs.old.iter().map(|&name| name.to_owned()).collect();
-        let goal = Goal::Decommission { services, options: self.decommission_options(mapping) };
+        let exists = &mapping.knows(self.topology);
+        let services = self.pairs.old.iter().map(|&name| name.to_owned()).filter(exists).collect();
+        let mut options = self.decommission_options(mapping);
+        options.drain.retain(exists);
+        let goal = Goal::Decommission { services, options };
         // Fewer freed replicas could get other default caps than the whole plan has.
         let rules = task.bounds.rules;
         let rest = Task::fitting(

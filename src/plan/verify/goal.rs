@@ -289,7 +289,7 @@ fn loads(
 /// The goal without the drained and leaving services that neither the topology nor the mapping has.
 /// The rest of a plan still names such services after they have left the cluster.
 fn without_removed_services(goal: &Goal, mapping: &PrefixMapping, topology: &Topology) -> Goal {
-    let exists = |name: &String| mapping.has_name(name) || !topology.select(name).is_empty();
+    let exists = &mapping.knows(topology);
     let mut goal = goal.clone();
     match &mut goal {
         Goal::Rebalance(options) => options.drain.retain(exists),

@@ -156,7 +156,8 @@ impl<'a> Context<'a> {
         topology: &'a Topology,
         options: &RebalanceOptions,
     ) -> Result<Self, RebalanceError> {
-        let task = Task::new(mapping, topology, Goal::Rebalance(options.clone()))?;
+        let goal = Goal::Rebalance(mapping.options_of_plan(topology, options)?);
+        let task = Task::new(mapping, topology, goal)?;
         let Task {
             mapping, topology: drained, bounds: Bounds { rules, shares, caps }, goal, ..
         } = task;

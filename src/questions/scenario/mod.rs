@@ -83,24 +83,21 @@ pub struct Scenario {
     held_bases: Vec<Base>,
     dead: DeadBases,
     missing: MissingBases,
-    /// See [`Setup::states_replicas`].
-    states_replicas: bool,
 }
 
 impl Scenario {
     /// Creates a scenario that starts with this cluster, mapping and rules, and no tolerance.
-    pub const fn new(topology: Topology, mapping: PrefixMapping, rules: Rules) -> Self {
+    pub fn new(topology: Topology, mapping: PrefixMapping, rules: Rules) -> Self {
         Self {
+            rules: mapping.implied_rules(rules),
             topology,
             mapping,
-            rules,
             tolerance: Tolerance::ZERO,
             drained: BTreeSet::new(),
             held: Vec::new(),
             held_bases: Vec::new(),
             dead: DeadBases::Refuse,
             missing: MissingBases::Refuse,
-            states_replicas: true,
         }
     }
 
@@ -227,15 +224,12 @@ impl Scenario {
     /// Applies the events of a round that come before its plans.
     fn apply_events(&mut self, round: &Round) -> Result<(), ScenarioError> {
         if let Some(rules) = round.rules {
-            if rules.replicas() != self.rules.replicas() {
-                self.states_replicas = true;
-            }
-            self.rules = rules;
+            self.rules = self.mapping.implied_rules(rules);
         }
 
         if !round.joins.is_empty() {
             let services = self.topology.services().iter().chain(&round.joins).cloned();
-            self.topology = self.topology.with_services(services)?;
+            self.topology = self.topology.with_services(services)?.weighed_by_sizes();
         }
         let mut caps = self.topology.named_caps().clone();
         if round.takes_caps_back {
@@ -299,9 +293,16 @@ impl Scenario {
 
     fn plan(&self, operation: &Operation) -> Result<Review, ScenarioError> {
         let mut setup = self.setup_for(operation);
+        // An earlier round can have emptied a service that only the mapping had.
+        let knows = self.mapping.knows(&self.topology);
+        let is_emptied = |name: &String| self.mapping.has_name(name) && !knows(name);
+        setup.options.hold.retain(&knows);
         match operation {
             Operation::Rebalance { max_moves } => {
                 setup.options.max_moves = *max_moves;
+                setup.settle(&Wish::rebalance()).map_err(ScenarioError::unwrapped)
+            }
+            Operation::Replace { old, .. } if is_emptied(old) => {
                 setup.settle(&Wish::rebalance()).map_err(ScenarioError::unwrapped)
             }
             Operation::Replace { old, new } => {
@@ -309,6 +310,7 @@ impl Scenario {
                 setup.settle(&wish).map_err(ScenarioError::Replace)
             }
             Operation::Decommission { services } => {
+                let services = services.iter().filter(|name| !is_emptied(name));
                 setup.settle(&Wish::decommission(services)).map_err(ScenarioError::unwrapped)
             }
         }
@@ -328,9 +330,7 @@ impl Scenario {
             .hold_bases(self.held_bases.clone())
             .dead(self.dead)
             .missing(self.missing);
-        let mut setup = Setup::new(self.topology.clone(), self.mapping.clone(), options);
-        setup.states_replicas = self.states_replicas;
-        setup
+        Setup::new(self.topology.clone(), self.mapping.clone(), options)
     }
 
     /// Checks the current mapping.
@@ -338,7 +338,7 @@ impl Scenario {
         // The report shows drained services with the score 0, whatever score their list has.
         let drained = self.topology.select_all(&self.drained)?;
         let topology = self.topology.with_each(&drained, |service| service.with_score(0));
-        let options = CheckOptions::new(self.rules).tolerance(self.tolerance);
+        let options = CheckOptions::new(self.rules.pinned()).tolerance(self.tolerance);
         Ok(self.mapping.check(&topology, &options))
     }
 }

@@ -69,13 +69,13 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
     if new_check.without_quorum() > old_check.without_quorum() {
         let more = new_check.without_quorum() - old_check.without_quorum();
         let text = "more bases would stay without a quorum";
-        return Some(Drawback::warning(Concern::WithoutQuorum, text).with_bases(more));
+        return Some(Drawback::new(Concern::WithoutQuorum, text).with_bases(more));
     }
     let level = Level::ALL
         .into_iter()
         .find(|&level| new_check.tolerated(level) < old_check.tolerated(level))?;
     let text = format!("while services are down, the cluster survives the loss of fewer {level}s");
-    Some(Drawback::warning(Concern::QuorumLoss, text))
+    Some(Drawback::new(Concern::QuorumLoss, text))
 }
 
 /// The risks of a way out of a refusal, the worst first: its own warnings, and the safety that the
@@ -127,7 +127,7 @@ fn broken_guarantee(
     if (new.exposure.tolerated(level)? as usize) < guaranteed {
         let text =
             format!("the cluster would survive the loss of fewer {level}s than the rules ask");
-        return Some(Drawback::warning(Concern::QuorumLoss, text));
+        return Some(Drawback::new(Concern::QuorumLoss, text));
     }
     let keeps_a_replica = refused.stated_cap(level) < refused.replicas();
     let confined = new.exposure.exposed(level, Harm::Dead);
@@ -136,7 +136,7 @@ fn broken_guarantee(
     }
     let text =
         format!("some bases would have all replicas in one {level}, whose loss destroys data");
-    Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined))
+    Some(Drawback::new(Concern::DataLoss, text).with_bases(confined))
 }
 
 /// The loss of one host, if it harms bases although they have enough replicas to survive it.
@@ -148,7 +148,7 @@ fn vital_host(new: &Review) -> Option<Drawback> {
     if confined > 0 && new.options.rules.replicas() > 1 {
         let bases = plural(confined, "base");
         let text = format!("{bases} would have all replicas in one host, whose loss destroys data");
-        return Some(Drawback::warning(Concern::DataLoss, text).with_bases(confined));
+        return Some(Drawback::new(Concern::DataLoss, text).with_bases(confined));
     }
     // Two replicas need both hosts for a quorum, wherever they are.
     if new.options.rules.replicas() <= 2 {
@@ -156,5 +156,5 @@ fn vital_host(new: &Review) -> Option<Drawback> {
     }
     // The text has no earlier number, so the state is compared with itself.
     let loss = new.exposure.worst_loss(&new.exposure, Level::Host, Harm::WithoutQuorum)?;
-    Some(Drawback::warning(Concern::QuorumLoss, loss.effect()).about(&loss))
+    Some(Drawback::new(Concern::QuorumLoss, loss.effect()).about(&loss))
 }

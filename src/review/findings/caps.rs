@@ -51,7 +51,7 @@ impl Case<'_> {
         );
         let looser = cost.levels.iter().map(|&level| (level, Some(cost.looser.stated_cap(level))));
         let even = Proposal::new([Setting::level_caps(looser)], "evens out the loads");
-        let warning = Drawback::warning(Concern::Room, format!("there is {}", cost.room));
+        let warning = Drawback::new(Concern::Room, format!("there is {}", cost.room));
         Some(
             warning
                 .because(reason)
@@ -150,7 +150,7 @@ pub(super) fn preventable_loss(review: &Review, rules: Rules) -> Option<(Drawbac
                 Harm::Dead => format!("keeps the loss of one {level} from destroying data"),
                 Harm::WithoutQuorum => format!("lets every base survive the loss of one {level}"),
             };
-            return Some((Drawback::note(Concern::LooseCap, loss.effect()).about(&loss), effect));
+            return Some((Drawback::new(Concern::LooseCap, loss.effect()).about(&loss), effect));
         }
     }
 

@@ -41,14 +41,13 @@ impl Case<'_> {
         let held = self.addresses(&self.options.hold);
         let is_any_held = names.iter().any(|name| held.contains(name));
         let effect = if is_any_held { "relieves those that aren't held" } else { "relieves them" };
-        let note = Drawback::note(Concern::Lock, fact)
+        let note = Drawback::new(Concern::Lock, fact)
             .because(format!("no replica can leave {examples}"))
             .with_names(names)
             .with_proposals([Proposal::new(self.in_rebalance(Setting::Unlock), effect)]);
         // A plan neither causes nor worsens the overload, so it must not wait for a person. And a
         // decommission wouldn't relieve these services without the locks either.
-        let is_warning = review.plan.is_empty() && !self.wish.moves_nothing_else();
-        Some(Drawback { is_warning, ..note })
+        Some(note.mild_if(!review.plan.is_empty() || self.wish.moves_nothing_else()))
     }
 
     /// For a check: the holds of services that are outside their bands.
@@ -79,7 +78,7 @@ impl Case<'_> {
             }
             None => ("keeps loads uneven".to_owned(), "balances the loads"),
         };
-        let note = Drawback::note(Concern::Hold, format!("the hold of {held} {harm}"));
+        let note = Drawback::new(Concern::Hold, format!("the hold of {held} {harm}"));
         let end = Proposal::new(self.in_rebalance(Setting::NoHold), effect);
         Some(note.with_names(names).with_proposals([end]))
     }

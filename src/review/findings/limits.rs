@@ -55,7 +55,7 @@ pub(super) fn no_room(review: &Review) -> Option<Drawback> {
     let warning =
         Drawback::about_bases(Concern::NoRoom, bases, "can't be repaired under the maximum loads");
     let text = "the maximum loads leave room only to replace the replicas that are down";
-    let warning = warning.unwrap_or_else(|| Drawback::warning(Concern::NoRoom, text));
+    let warning = warning.unwrap_or_else(|| Drawback::new(Concern::NoRoom, text));
     let effect = "is the smallest maximum that repairs all";
     Some(warning.with_proposals([Proposal::new([Setting::MaxLoad(max_load)], effect)]))
 }

@@ -34,7 +34,7 @@ pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback>
             plural(others, "further service")
         ),
     };
-    let warning = Drawback::warning(Concern::Peak, fact).because(reason);
+    let warning = Drawback::new(Concern::Peak, fact).because(reason);
     Some(warning.with_bases(peak as u64).with_names(peaks.iter().map(|&(name, _)| name)))
 }
 
@@ -70,7 +70,8 @@ pub(super) fn urgent_rise(review: &Review) -> Option<Drawback> {
         grouped(before(highest)),
         plural(highest.load, "base")
     );
-    let note = Drawback::note(Concern::Peak, fact)
+    let note = Drawback::new(Concern::Peak, fact)
+        .mild_if(true)
         .because("bases in danger don't wait for room, and later plans lower this load");
     Some(note.with_bases(highest.load).with_names(risen.iter().map(|(load, _)| load.name())))
 }
@@ -147,7 +148,7 @@ fn load_rise(review: &Review) -> Option<Drawback> {
         grouped(loads.before(highest)),
         plural(highest.load, "base")
     );
-    Some(Drawback::note(Concern::Load, text).with_bases(highest.load).with_names([highest.name()]))
+    Some(Drawback::new(Concern::Load, text).with_bases(highest.load).with_names([highest.name()]))
 }
 
 /// The end of the sentence about a risen load, if its reason is known.

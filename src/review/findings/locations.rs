@@ -66,7 +66,7 @@ impl Drawback {
     }
 
     pub(super) fn of_slip(slip: Slip, text: String) -> Self {
-        Self { slip: Some(slip), ..Self::warning(Concern::Location, text) }
+        Self { slip: Some(slip), ..Self::new(Concern::Location, text) }
     }
 }
 
@@ -231,7 +231,7 @@ fn misspelled_site(cluster: &Topology, has_bases: &dyn Fn(&str) -> bool) -> Opti
         );
         let slip = Slip::MisspelledSite { small: small.name().into(), large: large.name().into() };
         let guess = Drawback::of_slip(slip, text).with_names([small.name(), large.name()]);
-        Some(Drawback { is_warning: !holds_bases(small), ..guess })
+        Some(guess.mild_if(holds_bases(small)))
     });
     guesses.min_by_key(|guess| !guess.is_warning)
 }

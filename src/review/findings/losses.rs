@@ -4,8 +4,11 @@ use crate::check::{CheckReport, ServiceLoad};
 use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
-use crate::review::guards::{Baseline, Confined, Decline, ToleranceDrop, WorstLoss};
+use crate::review::guards::{Baseline, Confined, Decline, Exposure, ToleranceDrop, WorstLoss};
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+
+/// The maximum number of changes of a base after which the tolerated losses are checked.
+const WAVES: usize = 8;
 
 /// A loss that does more harm in one state than in another.
 #[derive(Clone, Copy)]
@@ -25,11 +28,11 @@ impl<'a> Loss<'a> {
 
     fn warning(self, baseline: Baseline) -> Drawback {
         match self {
-            Self::Destroys(loss) => Drawback::warning(Concern::DataLoss, loss.sentence(baseline))
+            Self::Destroys(loss) => Drawback::new(Concern::DataLoss, loss.sentence(baseline))
                 .with_loss(LossKind::single(loss.level, Harm::Dead))
                 .with_bases(loss.bases)
                 .with_names(&loss.domain),
-            Self::Stops(loss) => Drawback::warning(Concern::QuorumLoss, loss.sentence(baseline))
+            Self::Stops(loss) => Drawback::new(Concern::QuorumLoss, loss.sentence(baseline))
                 .with_loss(LossKind {
                     level: loss.level,
                     domains: loss.named_domains(),
@@ -42,7 +45,7 @@ impl<'a> Loss<'a> {
                     Harm::Dead => Concern::LargerDataLoss,
                     Harm::WithoutQuorum => Concern::LargerLoss,
                 };
-                Drawback::warning(concern, loss.sentence(baseline)).about(loss)
+                Drawback::new(concern, loss.sentence(baseline)).about(loss)
             }
         }
     }
@@ -62,6 +65,30 @@ pub(in crate::review) fn loss_warnings(decline: &Decline, baseline: Baseline) ->
 }
 
 impl Case<'_> {
+    /// Warns if the cluster survives fewer losses between two waves than before and after the plan.
+    pub(super) fn waves(&self, review: &Review) -> Option<Drawback> {
+        let plan = &review.plan;
+        // Exchanges keep the count of each domain between its ends. That is enough, unless the quorum
+        // changes, or a base can spare both a domain with two replicas and a further one.
+        let is_resized =
+            || plan.changes().any(|change| change.from.is_none() || change.to.is_none());
+        if plan.waves().len() < 2 || (self.options.rules.replicas() < 7 && !is_resized()) {
+            return None;
+        }
+
+        // The weakest base decides, whichever wave leaves it in this state.
+        let plan = &plan.in_layers();
+        let level = (1..plan.waves().len().min(WAVES)).find_map(|waves| {
+            let between = self.mapping.apply_waves(plan, waves).ok()?;
+            Exposure::new(&between, &self.topology)
+                .weaker_level([self.exposure(), &review.exposure])
+        })?;
+        let text = format!(
+            "between two waves, the cluster tolerates fewer {level} failures than before and after the plan"
+        );
+        Some(Drawback::new(Concern::Waves, text))
+    }
+
     /// The losses that harm more bases after the plan than before.
     pub(super) fn losses(&self, review: &Review) -> Vec<Drawback> {
         let decline = review.safety.decline();
@@ -107,7 +134,8 @@ impl Case<'_> {
         let mut drawback = loss.warning(baseline);
         // A loss without a name is one of a level that had none.
         if let (Some(_), Some(LossKind { level, harm, .. })) = (drawback.domain(), drawback.loss) {
-            drawback.is_warning = self.exposure().is_far_safer_than(&review.exposure, level, harm);
+            drawback =
+                drawback.mild_if(!self.exposure().is_far_safer_than(&review.exposure, level, harm));
         }
         if let Loss::Grown(loss) = loss {
             // Read alone, the count of a milder domain would pass for the worst one.

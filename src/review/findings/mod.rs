@@ -1,6 +1,8 @@
 //! Finds the drawbacks of a plan, and proposes settings against them.
 
 mod caps;
+mod data;
+mod emptied;
 mod holds;
 mod limits;
 mod loads;
@@ -8,10 +10,11 @@ mod locations;
 mod losses;
 mod machines;
 mod new_domains;
-mod notes;
+mod outages;
 mod purchase;
+mod replicas;
 mod shares;
-mod warnings;
+mod unfinished;
 mod weights;
 mod worst_losses;
 
@@ -32,9 +35,23 @@ impl Case<'_> {
         blocked: Vec<(Base, WithoutSteps)>,
     ) -> Vec<Drawback> {
         let mut drawbacks = self.losses(review);
-        drawbacks.extend(self.warnings(review));
+        // A first mapping has no data to lose, and no run.
+        if !self.wish.is_bootstrap() {
+            let of_data = [
+                data::empty_start(review),
+                self.new_bases(review),
+                self.evacuation(review),
+                self.without_quorum(review),
+                data::missing(review),
+                self.running(review),
+                self.removals(review),
+                self.last_copies(review),
+                self.waves(review),
+            ];
+            drawbacks.extend(of_data.into_iter().flatten());
+        }
         let others = [
-            warnings::waiting(blocked),
+            outages::waiting(blocked),
             limits::no_room(review),
             self.costly_caps(review),
             self.unfinished(review),
@@ -56,7 +73,7 @@ impl Case<'_> {
         }
         let names = first_few(gone.iter().map(|name| Shown(name)), 4);
         let text = format!("the rules name {names}, which the list of services lacks");
-        Some(Drawback::note(Concern::Gone, text).with_names(gone))
+        Some(Drawback::new(Concern::Gone, text).with_names(gone))
     }
 
     /// Adds the other drawbacks to the review of this case.
@@ -70,7 +87,11 @@ impl Case<'_> {
         }
         notes.extend(self.high_load(&review));
         notes.extend(loads::urgent_rise(&review));
-        notes.extend(self.plan_notes(&review));
+        notes.extend(self.absent(&review));
+        notes.extend(self.limit(&review.plan));
+        notes.extend(self.balance(&review));
+        notes.extend(self.empty_hosts(&review));
+        notes.extend(self.refill());
         notes.extend(self.new_domains(&review));
         notes.extend(self.gone());
         notes.extend(self.uneven_and_held(&review));

@@ -46,7 +46,7 @@ impl Case<'_> {
         let is_empty = new.iter().all(|domain| domain.load == 0);
         let settings = if is_empty { vec![drain] } else { self.in_rebalance(drain) };
         let effect = format!("keeps the old cap until the {level}{plural} {is} ready");
-        let note = Drawback::note(Concern::NewDomain, text).with_names(names);
+        let note = Drawback::new(Concern::NewDomain, text).with_names(names);
         Some(note.with_proposals([Proposal::new(settings, effect)]))
     }
 }

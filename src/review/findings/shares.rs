@@ -228,7 +228,7 @@ impl Drawback {
             settings.push(Setting::level_caps([(level, Some(rules.cap(level)))]));
         }
         let note =
-            Self::note(Concern::Load, fact).because(format!("{cause} {parts}")).with_names(names);
+            Self::new(Concern::Load, fact).because(format!("{cause} {parts}")).with_names(names);
         Some(note.with_proposals(promise.map(|promise| Proposal::new(settings, promise))))
     }
 }

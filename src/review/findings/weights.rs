@@ -35,7 +35,7 @@ pub(super) fn odd_weight(review: &Review) -> Option<Drawback> {
     }
     if let Some((text, services)) = cluster.mixed_units(is_open) {
         let names = services.map(Service::address);
-        return Some(Drawback::warning(Concern::OddWeight, text).with_names(names));
+        return Some(Drawback::new(Concern::OddWeight, text).with_names(names));
     }
     blank_weights(cluster).or_else(|| nearly_empty(review))
 }
@@ -53,7 +53,7 @@ fn guessed_sizes(cluster: &Topology, is_open: impl Fn(&Service) -> bool) -> Opti
         first_few(names.clone().map(Shown), 3),
         if guessed.len() == 1 { "it counts" } else { "each counts" },
     );
-    Some(Drawback::warning(Concern::NoSize, text).with_names(names))
+    Some(Drawback::new(Concern::NoSize, text).with_names(names))
 }
 
 /// The blank weights of a list, unless it only marks a few larger services.
@@ -74,7 +74,7 @@ fn blank_weights(cluster: &Topology) -> Option<Drawback> {
         if blank.len() == 1 { "has" } else { "have" },
         first_few(names.clone().map(Shown), 3)
     );
-    Some(Drawback::warning(Concern::OddWeight, text).with_names(names))
+    Some(Drawback::new(Concern::OddWeight, text).with_names(names))
 }
 
 /// A service that gets few replicas because of its weight.
@@ -128,7 +128,7 @@ fn nearly_empty(review: &Review) -> Option<Drawback> {
     let [low, high] = [service, large[0]].map(Service::unscaled_weight);
     let fact = format!("the weight {low} leaves {name} {effect}");
     let reason = format!("{other} has the weight {high}");
-    let drawback = Drawback { is_warning, ..Drawback::note(Concern::OddWeight, fact) };
+    let drawback = Drawback::new(Concern::OddWeight, fact).mild_if(!is_warning);
     Some(drawback.because(reason).with_names(odd.iter().map(|service| service.address())))
 }
 

@@ -40,7 +40,7 @@ impl Case<'_> {
         // Nobody should overlook a loss of data that a rebalance prevents.
         let is_preventable = loss.harm == Harm::Dead && !review.safety.check_after.is_valid();
         let is_unchanged = self.wish.has_moves() && loss.bases <= loss.before && !is_preventable;
-        Drawback::note(concern, text).about(loss).unchanged_if(is_unchanged)
+        Drawback::new(concern, text).about(loss).unchanged_if(is_unchanged)
     }
 
     /// The worst loss of data at each level, and the worst losses at the levels of warnings and at
@@ -122,7 +122,7 @@ impl Drawback {
             Harm::Dead => (Concern::DataAtRisk, "destroy"),
             Harm::WithoutQuorum => (Concern::WorstLoss, "stop"),
         };
-        let note = Self::note(concern, format!("the loss of {subject} would {verb} {harmed}"));
+        let note = Self::new(concern, format!("the loss of {subject} would {verb} {harmed}"));
         note.with_loss(loss).with_bases(bases).with_names(name)
     }
 }

@@ -166,10 +166,11 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn mistakes(&self, topology: &Topology, options: &RebalanceOptions) -> Vec<Mistake> {
+        let other = self.other_replicas(self.implied_rules(options.rules).replicas().into());
         let found = [
             self.missing_bases_mistake(options),
             self.fewer_digits_mistake().or_else(|| self.stray_prefixes_mistake()),
-            self.other_replicas_mistake(options.get_rules().replicas().into()),
+            other.map(|[replicas, bases, all]| Mistake::OtherReplicas { replicas, bases, all }),
             self.unknown_services_mistake(topology, options),
             self.dead_bases_mistake(topology, options),
             Mistake::of_sizes(topology, options),
@@ -198,19 +199,6 @@ impl PrefixMapping {
         let (fits, strays) = self.digits_despite_strays()?;
         let prefixes = strays.into_iter().flat_map(Base::prefixes).collect();
         Some(Mistake::StrayPrefixes { fits, digits: self.digits(), prefixes })
-    }
-
-    fn other_replicas_mistake(&self, wanted: usize) -> Option<Mistake> {
-        let mut bases_by_replicas = vec![0; self.width() + 1];
-        self.rows().for_each(|row| bases_by_replicas[row.len()] += 1);
-        // The bases without replicas are missing, which is a mistake of its own.
-        let all = self.num_bases() - bases_by_replicas[0];
-        let excessive: usize = bases_by_replicas.iter().skip(wanted + 1).sum();
-        let are_most_excessive = excessive * 2 > all;
-        let fewest = if are_most_excessive { wanted + 1 } else { 1 };
-        let (bases, replicas) = bases_by_replicas.into_iter().zip(0..).skip(fewest).max()?;
-        let is_other = are_most_excessive || (replicas != wanted && bases * 2 > all);
-        is_other.then_some(Mistake::OtherReplicas { replicas, bases, all })
     }
 
     fn unknown_services_mistake(
@@ -267,7 +255,7 @@ impl PrefixMapping {
 pub(crate) fn without_size<'a>(
     topology: &'a Topology,
     options: &RebalanceOptions,
-) -> Vec<(&'a Service, &'a InputError)> {
+) -> Vec<(&'a Service, InputError)> {
     let errors =
         topology.numbered().filter_map(|(index, service)| Some((index, service.size_error()?)));
     let mut errors: BTreeMap<_, _> = errors.collect();

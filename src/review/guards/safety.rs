@@ -93,7 +93,8 @@ impl Plan {
         let before = State { mapping, topology, exposure: &Exposure::new(mapping, topology) };
         let exposure = Exposure::new(&after, &target);
         let result = State { mapping: &after, topology: &target, exposure: &exposure };
-        Ok(Safety::new(before, result, options))
+        let rules = mapping.rules_of_most_bases(options.rules);
+        Ok(Safety::new(before, result, &options.clone().rules(rules).with_drains_first(topology)))
     }
 }
 

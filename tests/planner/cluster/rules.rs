@@ -1,7 +1,5 @@
-//! Tests the caps that rules set, when two sets of rules are equal, and that every operation treats
-//! equal rules alike. Random rules are compared with the definitions, and examples test the errors.
-
-use std::hash::{DefaultHasher, Hash, Hasher};
+//! Tests the caps that rules set, and that settings which limit nothing change
+//! no result. Random rules are compared with the definitions, and examples test the errors.
 
 use itertools::Itertools;
 use meta0::reports::Shares;
@@ -12,7 +10,7 @@ use proptest::prelude::*;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::{domains, notation};
 
-/// Equal rules in other words: other caps that can't bind, and the largest degradation that gives the
+/// The same demands in other words: other caps that can't bind, and the largest degradation that gives the
 /// same cap.
 fn with_redundant_settings(rules: Rules) -> Rules {
     let mut redundant = rules;
@@ -33,19 +31,18 @@ fn with_redundant_settings(rules: Rules) -> Rules {
 }
 
 #[test]
-fn every_operation_treats_equal_rules_alike() {
+fn settings_that_limit_nothing_change_no_result() {
     for_all(600, satisfiable(Size::SMALL), |instance, _| {
         let Instance { topology, mapping, rules, .. } = instance;
         let digits = mapping.digits();
         let redundant = with_redundant_settings(rules);
-        assert_eq!(rules, redundant);
 
         let shares = |rules| Shares::new(&topology, digits, rules).unwrap();
-        assert_eq!(shares(rules), shares(redundant));
+        assert_eq!(shares(rules).services(), shares(redundant).services());
 
         let report = mapping.check(&topology, &CheckOptions::new(rules));
         let redundant_report = mapping.check(&topology, &CheckOptions::new(redundant));
-        assert_eq!(report, redundant_report);
+        assert_eq!(report.loads(), redundant_report.loads());
         assert_eq!(report.to_string(), redundant_report.to_string());
 
         let bootstrap = |rules| {
@@ -55,7 +52,7 @@ fn every_operation_treats_equal_rules_alike() {
 
         let rebalance =
             |rules| mapping.rebalance(&topology, &notation::rebalancing(rules)).unwrap();
-        assert_eq!(rebalance(rules), rebalance(redundant));
+        assert!(rebalance(rules).changes().eq(rebalance(redundant).changes()));
     });
 }
 
@@ -87,41 +84,6 @@ fn any_rules() -> impl Strategy<Value = Result<Rules, RulesError>> {
     )
 }
 
-/// The demands of some rules, without the settings that have no effect.
-#[derive(PartialEq)]
-struct Demands {
-    replicas: u16,
-    min_dist: MinDist,
-    level: Option<Level>,
-    degradation_cap: Option<u16>,
-    /// The cap of each level, if it is below the number of replicas.
-    binding_caps: [Option<u16>; 4],
-    /// Whether sites, racks and hosts have their default caps.
-    is_default: [bool; 3],
-}
-
-impl Demands {
-    fn of(rules: Rules) -> Self {
-        let spare_replicas = rules.replicas() - rules.quorum();
-        let binding_cap = |level| rules.get_at_most(level).filter(|&cap| cap < rules.replicas());
-        Self {
-            replicas: rules.replicas(),
-            min_dist: rules.get_min_dist(),
-            level: (!rules.is_cluster_level()).then(|| rules.get_level()),
-            degradation_cap: spare_replicas.checked_div(rules.get_degradation()),
-            binding_caps: Level::ALL.map(binding_cap),
-            is_default: [Level::Site, Level::Rack, Level::Host]
-                .map(|level| rules.get_at_most(level).is_none()),
-        }
-    }
-}
-
-fn hash(rules: Rules) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    rules.hash(&mut hasher);
-    hasher.finish()
-}
-
 proptest! {
     #![proptest_config(crate::depth::seeded())]
 
@@ -146,25 +108,6 @@ proptest! {
         prop_assert_eq!(read.to_string(), rules.to_string());
         prop_assert_eq!(serde_json::to_string(&read).unwrap(), json);
     }
-
-    #[test]
-    fn rules_are_equal_exactly_if_their_demands_are(a in any_rules(), b in any_rules()) {
-        let (Ok(a), Ok(b)) = (a, b) else { return Err(TestCaseError::reject("invalid rules")) };
-        prop_assert_eq!(a == b, Demands::of(a) == Demands::of(b));
-        if a == b {
-            prop_assert_eq!(hash(a), hash(b));
-        }
-
-        // All caps that can't bind are the same demand.
-        let mut explicit = a;
-        for level in Level::ALL {
-            if a.get_at_most(level) >= Some(a.replicas()) {
-                explicit = explicit.at_most(level, a.replicas() + 1).unwrap();
-            }
-        }
-        prop_assert_eq!(explicit, a);
-        prop_assert_eq!(hash(explicit), hash(a));
-    }
 }
 
 #[test]
@@ -182,14 +125,6 @@ fn rules_that_a_check_reports_differently_are_not_equal() {
         rules.level(Level::Host).degradation(2).unwrap(),
     ];
     assert!(all.iter().array_combinations().all(|[a, b]| a != b));
-}
-
-/// A base with 7 replicas can lose 3. So a domain may hold 3 for degradation 1, and 1 for 2 or 3.
-#[test]
-fn degradations_with_the_same_cap_are_equal() {
-    let with_degradation = |domains| Rules::new(7).unwrap().degradation(domains).unwrap();
-    assert_eq!(with_degradation(2), with_degradation(3));
-    assert_ne!(with_degradation(1), with_degradation(2));
 }
 
 #[test]

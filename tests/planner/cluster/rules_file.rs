@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use meta0::files::{Degradation, RulesFile, Setup};
+use meta0::files::{Degradation, RulesFile};
 use meta0::input::{Naming, RuleKey};
 use meta0::questions::ScenarioFile;
 use meta0::review::Wish;
@@ -183,37 +183,17 @@ fn a_merge_of_exact_names_replaces_a_number_under_any_spelling() {
 }
 
 #[test]
-fn an_assigned_topology_keeps_the_weights_of_the_rules_or_is_refused() {
+fn an_assigned_topology_is_refused_if_it_lacks_the_tag_with_the_weights() {
     let services = r#"[{"address": "a", "location": "h1.d", "tags": {"tag.size": 3}},
         {"address": "b", "location": "h2.d", "tags": {"tag.size": 1}}]"#;
-    for weights in [r#""weight": {"a": 3}"#, r#""weight_from": "tag.size""#] {
-        let file = read(&format!(r#"{{"digits": 1, "replicas": 1, {weights}}}"#));
-        let mapping = file.bootstrap(services).unwrap().after.to_json();
-        let mut setup = file.apply(services, &mapping).unwrap();
-        let moves =
-            |setup: &Setup| setup.review(&Wish::rebalance()).map(|review| review.plan.moves()).ok();
-
-        let own = setup.topology.clone();
-        setup.topology = own.with_up("b", true).unwrap();
-        assert_eq!(moves(&setup), Some(0), "{weights}");
-        let joined = own.with(Service::new("c", "h3.d".parse().unwrap())).unwrap();
-        for other in [topology("a=h1.d b=h2.d"), joined] {
-            setup.topology = other;
-            assert_eq!(moves(&setup), None, "{weights}");
-        }
-    }
-}
-
-#[test]
-fn an_assigned_topology_is_refused_if_it_lacks_a_limit_of_the_rules() {
-    let cluster = topology("a=s1.r.h1.d b=s1.r.h2.d c=s2.r.h3.d d=s2.r.h4.d");
-    for (text, is_refused) in
-        [("{}", false), (r#"{"at_most": {"s1": 1}}"#, true), (r#"{"max_load": {"a": 9}}"#, true)]
-    {
-        let mut setup = read(text).setup(&cluster, mapping(0, ": a c d")).unwrap();
-        setup.topology = cluster.clone();
-        assert_eq!(setup.review(&Wish::rebalance()).is_err(), is_refused, "{text}");
-    }
+    let file = read(r#"{"digits": 1, "replicas": 1, "weight_from": "tag.size"}"#);
+    let mapping = file.bootstrap(services).unwrap().after.to_json();
+    let mut setup = file.apply(services, &mapping).unwrap();
+    setup.topology = setup.topology.with(Service::new("c", "h3.d".parse().unwrap())).unwrap();
+    let mistakes = setup.review(&Wish::rebalance()).unwrap().mistakes;
+    assert!(matches!(mistakes[..], [meta0::review::Mistake::NoSize { .. }]), "{mistakes:?}");
+    setup.topology = topology("a=h1.d b=h2.d");
+    assert!(setup.review(&Wish::rebalance()).is_err());
 }
 
 #[test]

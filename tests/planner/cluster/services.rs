@@ -15,12 +15,20 @@ fn read(text: &str) -> Vec<Service> {
     read_services(text, MissingLocation::Refuse).unwrap().into_iter().collect()
 }
 
+/// The same service in the slot that OpenIO gives each service of its type.
+fn in_slot(service: &Service) -> Service {
+    let mut entry = json!(service);
+    entry["slots"] = json!("meta1");
+    serde_json::from_value(entry).unwrap()
+}
+
 #[test]
 fn the_three_formats_give_the_same_service() {
     let service = Service::new("10.0.0.1:6001", "s.r.h.v".parse().unwrap());
-    let expected = [service.with_id("one").with_score(7)];
+    let expected = [in_slot(&service.with_id("one").with_score(7))];
     let conscience = r#"[{"addr": "10.0.0.1:6001", "score": 7, "scores": {"score.put": 1},
-        "tags": {"tag.loc": "s.r.h.v", "tag.service_id": "one", "tag.up": true, "stat.cpu": 9},
+        "tags": {"tag.loc": "s.r.h.v", "tag.service_id": "one", "tag.up": true, "stat.cpu": 9,
+            "tag.slots": "meta1"},
         "ns": "OPENIO", "type": "meta1"}]"#;
     let command_line = r#"[{"Type": "meta1", "Addr": "10.0.0.1:6001", "Service Id": "one",
         "Volume": "/v", "Location": "s.r.h.v", "Slots": "meta1", "Up": true, "Score": 7}]"#;
@@ -107,7 +115,7 @@ fn assert_read_in_each_format(state: State, expected: &Service) {
     let cluster = [State::healthy(1), state, State::healthy(3)];
     let conscience = json!(cluster.map(State::conscience_entry));
     let services = read(&conscience.to_string());
-    assert_eq!(&services[1], expected);
+    assert_eq!(services[1], in_slot(expected));
 
     let command_line = json!(cluster.map(State::command_line_entry));
     assert_eq!(read(&command_line.to_string()), services);
@@ -164,7 +172,10 @@ fn white_space_around_a_value_is_ignored() {
 fn the_key_id_of_command_lines_before_2018_is_read_as_the_address() {
     let text = r#"[{"Type": "meta1", "Id": "10.0.0.1:6001", "Volume": "/v", "Location": "h.v",
         "Slots": "meta1", "Up": true, "Score": 7}]"#;
-    assert_eq!(read(text), [Service::new("10.0.0.1:6001", "h.v".parse().unwrap()).with_score(7)]);
+    assert_eq!(
+        read(text),
+        [in_slot(&Service::new("10.0.0.1:6001", "h.v".parse().unwrap()).with_score(7))]
+    );
 }
 
 #[test]

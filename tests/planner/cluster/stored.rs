@@ -27,9 +27,14 @@ fn a_stored_topology_grows_like_its_original() {
         assert_eq!(stored, original);
         assert_eq!(serde_json::from_str::<Vec<Service>>(&json).unwrap(), original.services());
         let list = read_services(&json, MissingLocation::Refuse).unwrap();
-        assert_eq!(list.services(), original.services());
+        // The reader of lists takes the values in effect, and not where they are from.
+        let in_effect = |service: &Service| {
+            (service.to_string(), service.score(), service.weight(), service.max_load())
+        };
+        assert!(
+            list.services().iter().map(in_effect).eq(original.services().iter().map(in_effect))
+        );
 
-        // `Debug` also has the fields that equality ignores.
         let grown =
             |topology: &Topology| format!("{:?}", topology.imagine(["r1.h9.d".parse().unwrap()]));
         assert_eq!(grown(&stored), grown(&original));

@@ -6,13 +6,14 @@ use std::ops::Range;
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::review::{Concern, Objection, Relevance, Review, Wish};
-use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Service, Topology};
+use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, index};
 use rand::{RngExt, SeedableRng};
 use serde_json::json;
 
 use super::cases;
+use super::guide::Controller;
 use crate::domains::put_locked;
 use crate::figures;
 use crate::instance::Cluster;
@@ -153,8 +154,9 @@ fn a_host_that_is_down_and_held_is_a_quiet_step_unless_bases_have_stopped() {
         rebalance(&Setup::new(topology, cluster.bootstrap(digits(1), 0), options))
     };
     let review = rebooting(cluster.host(0));
-    assert!(review.next_step().unwrap().is_empty() && review.objection().is_some());
-    assert!(rebooting([cluster.host(0), cluster.host(1)].concat()).next_step().is_err());
+    assert!(review.next_step().unwrap().is_empty() && review.objection().is_none());
+    let review = rebooting([cluster.host(0), cluster.host(1)].concat());
+    assert!(review.next_step().is_err() && review.objection().is_some());
 }
 
 /// Three racks of three hosts. The third is drained, which needs a person, and `dead` services are down.
@@ -236,11 +238,11 @@ enum Event {
     Reboot,
 }
 
-/// A cluster without rules, and a controller that takes one step after each event.
+/// A cluster without rules, and the controller of the guide.
 struct Life {
     services: Vec<Service>,
-    mapping: PrefixMapping,
-    drained: Vec<String>,
+    controller: Controller,
+    replicas: usize,
     disks: usize,
 }
 
@@ -248,7 +250,9 @@ impl Life {
     fn draw(rng: &mut StdRng) -> Self {
         let mapping = PrefixMapping::new(digits(if rng.random_ratio(1, 8) { 2 } else { 1 }));
         let disks = rng.random_range(1..=2);
-        let mut life = Self { services: Vec::new(), mapping, drained: Vec::new(), disks };
+        let replicas = *[3, 3, 4, 5].choose(rng).unwrap();
+        let mut life =
+            Self { services: Vec::new(), controller: Controller::new(mapping), replicas, disks };
         for (site, &racks) in SHAPES.choose(rng).unwrap().iter().enumerate() {
             for rack in 0..racks {
                 for _ in 0..rng.random_range(1..=4) {
@@ -256,12 +260,15 @@ impl Life {
                 }
             }
         }
-        while life.open_hosts().len() < 5 {
+        while life.open_hosts().len() < replicas + 2 {
             life.add_host("s0.r0", rng);
         }
-        let options = BootstrapOptions::default();
-        life.mapping =
-            PrefixMapping::bootstrap(&life.topology(), life.mapping.digits(), &options).unwrap();
+        let options = BootstrapOptions::new(Rules::new(replicas.try_into().unwrap()).unwrap());
+        let digits = life.controller.mapping.digits();
+        life.controller.mapping =
+            PrefixMapping::bootstrap(&life.topology(), digits, &options).unwrap();
+        life.controller.max_moves = usize::MAX;
+        life.controller.grace = 1;
         life
     }
 
@@ -284,7 +291,7 @@ impl Life {
         let is_open = |service: &Service| {
             service.is_up()
                 && !service.is_put_locked()
-                && !self.drained.iter().any(|name| name == service.address())
+                && !self.controller.rules.drained.iter().any(|name| name == service.address())
         };
         let firsts = (0..self.services.len()).step_by(self.disks);
         firsts
@@ -293,8 +300,8 @@ impl Life {
             .collect()
     }
 
-    /// Lets an event happen, and returns the services to hold. At least three hosts stay open.
-    fn undergo(&mut self, event: Event, rng: &mut StdRng) -> Vec<String> {
+    /// Lets an event happen, and returns the services of its host.
+    fn undergo(&mut self, event: Event, rng: &mut StdRng) -> Range<usize> {
         let host = self.open_hosts().choose(rng).unwrap().clone();
         let names = self.services[host.clone()]
             .iter()
@@ -307,11 +314,13 @@ impl Life {
                 let any = format!("s{}.r{}", rng.random_range(0..3), rng.random_range(0..3));
                 self.add_host(if rng.random_bool(0.8) { &known } else { &any }, rng);
             }
-            Event::Drain => self.drained.extend(names.clone()),
-            Event::PutLock => self.edit(host, |service| service.with_put_locked(true)),
-            Event::Death | Event::Reboot => self.edit(host, |service| service.with_up(false)),
+            Event::Drain => self.controller.rules.drained.extend(names),
+            Event::PutLock => self.edit(host.clone(), |service| service.with_put_locked(true)),
+            Event::Death | Event::Reboot => {
+                self.edit(host.clone(), |service| service.with_up(false))
+            }
         }
-        if event == Event::Reboot { names } else { Vec::new() }
+        host
     }
 
     fn edit(&mut self, host: Range<usize>, edit: impl Fn(Service) -> Service) {
@@ -322,7 +331,33 @@ impl Life {
 
     fn replicas_down(&self) -> usize {
         let down = self.services.iter().filter(|service| !service.is_up());
-        down.map(|service| self.mapping.managed_bases(service.address()).count()).sum()
+        down.map(|service| self.controller.mapping.managed_bases(service.address()).count()).sum()
+    }
+
+    /// Takes a step, and returns its moves.
+    fn step(&mut self) -> usize {
+        let moves = self.controller.step(&self.topology()).unwrap();
+        assert!(self.controller.mapping.iter().all(|(_, row)| row.len() == self.replicas));
+        moves
+    }
+
+    fn objection(&self) -> Option<Objection> {
+        self.controller.question.as_ref()?.objection()
+    }
+
+    /// Says yes to the cost of new default caps, if that is the question.
+    fn accept_room(&mut self) -> bool {
+        let is_room = |objection| matches!(objection, Objection::Drawback(warning) if warning.concern == Concern::Room);
+        let Some(review) =
+            self.controller.question.clone().filter(|_| self.objection().is_some_and(is_room))
+        else {
+            return false;
+        };
+        let yes = review.advice.iter().find(|advice| advice.review.after == review.after);
+        assert!(self.controller.follow(yes.unwrap()));
+        self.step();
+        assert!(!self.objection().is_some_and(is_room));
+        true
     }
 }
 
@@ -331,56 +366,66 @@ impl Life {
 struct Tally {
     repairs: u32,
     refused_growths: u32,
+    quiet_reboots: u32,
+    accepted: u32,
 }
 
-/// Takes a controller through 12 random events. No replica is down after any of its steps.
+/// Takes a controller through 12 random events. No replica is down after its time of grace.
 fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
     use Event::{Death, Drain, Growth, PutLock, Reboot};
     let mut life = Life::draw(rng);
     let mut was_blocked = false;
     for night in 0..12 {
-        let fits = life.mapping.coarser_digits();
+        let fits = life.controller.mapping.coarser_digits();
         assert!(fits.is_none_or(|fits| fits.get() == 0), "seed {seed}, night {night}");
-        let can_close = life.open_hosts().len() > 3;
+        let can_close = life.open_hosts().len() > life.replicas;
         let all = [Growth, Growth, PutLock, Drain, Death, Death, Reboot];
         let event = *if can_close { &all[..] } else { &[Growth] }.choose(rng).unwrap();
-        let held = life.undergo(event, rng);
-        let options = RebalanceOptions::default().drain(&life.drained).hold(&held);
-        let review = rebalance(&Setup::new(life.topology(), life.mapping.clone(), options));
-        let case = format!("seed {seed}, night {night}, {event:?}: {review:?}");
+        let host = life.undergo(event, rng);
+        let case = |life: &Life| {
+            format!("seed {seed}, night {night}, {event:?}: {:?}", life.controller.question)
+        };
 
-        match review.next_step() {
-            Ok(plan) => life.mapping = life.mapping.apply(plan).unwrap(),
-            Err(_) => assert!(event != Reboot || life.replicas_down() == 0, "{case}"),
+        if matches!(event, Death | Reboot) {
+            let down = life.replicas_down();
+            life.step();
+            assert_eq!(life.replicas_down(), down, "{}", case(&life));
+            assert!(was_blocked || life.objection().is_none(), "{}", case(&life));
+            tally.quiet_reboots += u32::from(!was_blocked);
         }
-        for service in &mut life.services {
-            if held.iter().any(|name| name == service.address()) {
-                *service = service.clone().with_up(true);
-            }
+        if event == Reboot {
+            life.edit(host, |service| service.with_up(true));
         }
-        assert_eq!(life.replicas_down(), 0, "{case}");
+        life.step();
+        assert_eq!(life.replicas_down(), 0, "{}", case(&life));
 
-        let objection = review.objection();
-        let is_ordinary = matches!(event, Growth | PutLock) && !review.plan.is_empty();
-        if let Some(objection) = objection.as_ref().filter(|_| is_ordinary && !was_blocked) {
+        let objection = life.objection();
+        let has_moves =
+            life.controller.question.as_ref().is_some_and(|review| !review.plan.is_empty());
+        if matches!(event, Growth | PutLock) && has_moves && !was_blocked {
             assert!(
-                matches!(objection, Objection::Drawback(warning) if warning.concern == Concern::Room),
-                "{case}"
+                matches!(&objection, Some(Objection::Drawback(warning)) if warning.concern == Concern::Room),
+                "{}",
+                case(&life)
             );
             tally.refused_growths += 1;
         }
         was_blocked = objection.is_some();
         tally.repairs += u32::from(was_blocked && event == Death);
     }
+    // A cap that is stated also limits repairs, so the person answers at the end.
+    tally.accepted += u32::from(life.accept_room());
 }
 
 #[test]
 fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
     let mut tally = Tally::default();
-    for (seed, mut rng) in cases(3_000) {
+    for (seed, mut rng) in cases(2_400) {
         live(seed, &mut rng, &mut tally);
     }
     figures::coverage("repairs beside an objection", tally.repairs);
+    figures::coverage("reboots without a question", tally.quiet_reboots);
+    figures::coverage("answers that last", tally.accepted);
     figures::quality("growths refused for the room", tally.refused_growths);
 }
 

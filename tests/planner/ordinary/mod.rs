@@ -3,6 +3,9 @@
 mod controller;
 mod danger;
 mod digits;
+#[expect(unreachable_pub, reason = "the guide shows it as part of a library")]
+#[path = "../../../src/guide/controller.rs"]
+mod guide;
 mod holds;
 mod loads;
 mod regular;

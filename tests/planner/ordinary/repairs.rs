@@ -11,6 +11,7 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, IteratorRandom};
 
 use super::cases;
+use super::guide::Controller;
 use crate::instance::Cluster;
 use crate::notation::{digits, with_services};
 use crate::{domains, figures};
@@ -97,26 +98,25 @@ fn no_base_with_a_quorum_and_room_is_short_after_a_step_that_has_moves_left() {
                 2 => life.crash(&mut rng),
                 _ => {}
             }
-            let options = RebalanceOptions::default().max_moves(life.max_moves);
-            let review = rebalance(&life.topology, &life.mapping, options);
-            let case = format!("seed {seed}, night {night}: {review:?}");
-            let mut moves = 0;
-            if let Ok(step) = review.next_step() {
-                let stopped = life.mapping.bases_without_quorum(&life.topology);
-                let needs_person =
-                    |base| stopped.contains(&base) || life.mapping.services_of(base).len() > 3;
-                assert!(!step.changed_bases().any(needs_person), "{case}");
-                moves = step.moves();
-                life.mapping = life.mapping.apply(step).unwrap();
-            }
+            let mut controller = Controller::new(life.mapping.clone());
+            (controller.max_moves, controller.grace) = (life.max_moves, 0);
+            let moves = controller.step(&life.topology).unwrap();
+            let case = format!("seed {seed}, night {night}: {:?}", controller.question);
+
+            let stopped = life.mapping.bases_without_quorum(&life.topology);
+            let needs_person =
+                |base| stopped.contains(&base) || life.mapping.services_of(base).len() > 3;
+            let step = life.mapping.diff(&controller.mapping, None).unwrap();
+            assert!(!step.changed_bases().any(needs_person), "{case}");
+            life.mapping = controller.mapping;
             assert!(moves <= life.max_moves, "{case}");
             if moves < life.max_moves {
                 let short = life.short_bases();
                 assert!(short.iter().all(|&base| life.with_room(base).is_empty()), "{case}");
-                assert!(short.is_empty() || review.objection().is_some(), "{case}");
+                assert!(short.is_empty() || controller.question.is_some(), "{case}");
                 without_room += short.len();
             }
-            with_objection += usize::from(moves > 0 && review.objection().is_some());
+            with_objection += usize::from(moves > 0 && controller.question.is_some());
         }
     }
     figures::coverage("steps despite an objection", with_objection);

@@ -99,7 +99,22 @@ fn dead_bases_keep_their_services_after_an_edit() {
     setup.options = setup.options.dead(meta0::DeadBases::Recreate);
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert_eq!(review.plan.starting_empty().collect_vec(), dead);
-    assert_ne!(review.verdict, Verdict::Ok);
+    assert_eq!(
+        (review.verdict, review.drawbacks[0].concern),
+        (Verdict::OkBut, Concern::EmptyStart)
+    );
+    assert!(review.drawbacks.is_sorted_by_key(|drawback| drawback.concern));
+}
+
+#[test]
+fn a_plan_for_planned_services_is_not_approved() {
+    let mut setup = balanced(THREE_SITES);
+    setup.topology = setup.topology.imagine(["a.r.h7.v".parse().unwrap()]).unwrap();
+    let review = setup.review(&Wish::rebalance()).unwrap();
+    assert_eq!(
+        (review.verdict, review.approved_plan()),
+        (Verdict::Ok, Err(Objection::OtherCluster))
+    );
 }
 
 #[test]
@@ -228,12 +243,13 @@ fn a_new_service_inherits_the_weight_of_the_one_that_it_replaces() {
 fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
     let services = service_list("a=h1.v b=h2.v c=h3.v d=h4.v");
     let dump = notation::short_json(&filled(1, &["a", "b", "c"], ""));
-    let mut setup = rules_file(json!({"digits": 1})).apply(&services, &dump).unwrap();
+    let setup = rules_file(json!({"digits": 1})).apply(&services, &dump).unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
     // `d` gets a quarter of the 48 replicas.
     assert_eq!(review.approved_plan().unwrap().moves(), 12);
 
-    setup.states_digits = false;
+    let dump = filled(1, &["a", "b", "c"], "").to_json();
+    let setup = RulesFile::default().apply(&services, &dump).unwrap();
     let mistakes = setup.review(&Wish::rebalance()).unwrap().mistakes;
     assert!(matches!(mistakes[..], [Mistake::FewerDigits { .. }]));
 }
@@ -310,18 +326,13 @@ fn a_stored_plan_and_a_scenario_warn_of_two_spellings() {
 }
 
 #[test]
-fn no_concern_stops_a_step_that_is_documented_not_to() {
-    let source = include_str!("../../../src/review/concern.rs");
-    let variants = source.split("/// Never stops a step.").skip(1);
-    let harmless = variants.map(|rest| rest.split(',').next().unwrap().trim()).collect_vec();
-    assert!(harmless.contains(&"Load"), "{harmless:?}");
+fn only_a_concern_that_can_stop_a_step_does() {
+    let mut stopped = 0;
     for_all_outcomes(|_, outcome| {
-        for warning in outcome
-            .iter()
-            .flat_map(|review| &review.drawbacks)
-            .filter(|drawback| drawback.is_warning)
-        {
-            assert!(!harmless.contains(&&*format!("{:?}", warning.concern)), "{warning}");
+        if let Ok(Err(Objection::Drawback(cause))) = outcome.as_ref().map(Review::next_step) {
+            assert!(cause.concern.can_stop_step(), "{cause}");
+            stopped += 1;
         }
     });
+    figures::coverage("stopped", stopped);
 }

@@ -7,6 +7,7 @@
 mod advice;
 mod counterexamples;
 mod embedders;
+mod entrances;
 mod plans;
 mod relevance;
 mod verdict;

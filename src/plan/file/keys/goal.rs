@@ -1,7 +1,7 @@
 //! The keys that have the goal of a plan: its rules, services, bases and limits.
 
 use super::{Command, Keys, StrategyName, base_set, base_set_unless_empty, take, to_bases};
-use crate::cluster::{AtMost, Digits, Level, Rules, RulesError, RulesObject};
+use crate::cluster::{Digits, Level, Rules, RulesError, RulesObject};
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
 use crate::placement::RulesInForce;
 use crate::plan::file::PlanFileError;
@@ -18,7 +18,7 @@ struct GoalServices {
 impl Keys {
     pub(super) fn set_rules(&mut self, in_force: RulesInForce) {
         let rules = RulesObject::from(in_force);
-        self.replicas = Some(rules.replicas);
+        self.replicas = rules.replicas;
         self.min_dist = Some(rules.min_dist);
         self.level = rules.level.map(LevelName);
         self.degradation = Some(rules.degradation);
@@ -84,13 +84,13 @@ impl Keys {
 
     fn rules(&mut self) -> Result<RulesInForce, PlanFileError> {
         let rules = RulesObject {
-            replicas: take!(self.replicas)?,
+            replicas: Some(take!(self.replicas)?),
             min_dist: take!(self.min_dist)?,
             level: Some(take!(self.level)?.0),
             degradation: take!(self.degradation)?,
             at_most: take!(self.at_most)?.0,
-            bare_caps: AtMost::default(),
             spread: self.spread.take().unwrap_or_default(),
+            ..RulesObject::default()
         };
         let invalid = |error: RulesError| PlanFileError::new(error.key(), error.to_string());
         // A plan means the caps that it has. Nothing is derived for it.

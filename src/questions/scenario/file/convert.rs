@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::concat;
 
 use super::round::RoundFile;
-use crate::cluster::{InputError, Location, Service, Topology};
+use crate::cluster::{InputError, Location, Rules, Service, Topology};
 use crate::files::{RulesFile, Setup};
 use crate::mapping::{Naming, PrefixMapping};
 use crate::operations::bootstrap::BootstrapOptions;
@@ -62,7 +62,10 @@ impl Scenario {
         let drained = addresses(&setup.topology, setup.options.get_drain());
         let scenario = Self::initial(&setup, existing, has_mapping, &drained).map_err(in_rules)?;
         let mut rules = rules.clone();
-        rules.replicas = Some(scenario.rules.replicas());
+        // The rules of a later round can depend on the replicas of the mapping, as a degradation does.
+        let found =
+            Some(scenario.rules.replicas()).filter(|&found| found != Rules::default().replicas());
+        rules.replicas = rules.replicas.or(found);
         let rounds = scenario.resolve_rounds(rounds, joining, rules, &drained)?;
         Ok(PreparedScenario { scenario, rounds, setup })
     }
@@ -93,11 +96,10 @@ impl Scenario {
             PrefixMapping::bootstrap(&open, setup.mapping.digits(), &options)
                 .map_err(|error| InputError::of(&error))?
         };
-        let scenario = Self::new(topology, mapping, options.rules)
+        Ok(Self::new(topology, mapping, options.rules)
             .tolerance(options.tolerance)
             .hold(held)
-            .hold_bases(options.asked_holds());
-        Ok(Self { states_replicas: setup.states_replicas, ..scenario })
+            .hold_bases(options.asked_holds()))
     }
 
     /// Converts the rounds that follow this initial scenario. Each round resolves its names among
