@@ -117,7 +117,7 @@ impl HighestLoad {
         Some(Self {
             service,
             lowest,
-            bases: topology.at(service).unscaled_weight().share_of(load, unit),
+            bases: topology.at(service).own_part().share_of(load, unit),
             unit,
             ratio: Ratio::new(load * weight(lowest), lowest_load * weight(service)),
             services: fullest.into_keys().collect(),

@@ -34,7 +34,7 @@ impl PrefixMapping {
     #[must_use]
     pub fn check(&self, topology: &Topology, options: &CheckOptions) -> CheckReport {
         let rules = self.rules_of_most_bases(options.rules);
-        self.check_with_holds(topology, &CheckOptions { rules, ..*options }, &[])
+        self.check_with_holds(&self.closing(topology), &CheckOptions { rules, ..*options }, &[])
     }
 
     /// The check with the bands that a plan aims at if it holds some services.
@@ -75,8 +75,13 @@ impl PrefixMapping {
     /// ```
     #[must_use]
     pub fn spread(&self, topology: &Topology, rules: Rules) -> Spread {
-        Checker::new(self, topology, &CheckOptions::new(self.rules_of_most_bases(rules)), &[])
-            .spread()
+        Checker::new(
+            self,
+            &self.closing(topology),
+            &CheckOptions::new(self.rules_of_most_bases(rules)),
+            &[],
+        )
+        .spread()
     }
 }
 

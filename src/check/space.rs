@@ -82,7 +82,7 @@ impl UsableSpace {
         let mut disks = Vec::new();
         for (service, load) in loads.map(|(index, load)| (topology.at(index), load)) {
             if load > 0 || !service.is_imagined() {
-                disks.push((u128::from(load), service.unscaled_weight().parts()));
+                disks.push((u128::from(load), service.own_part().parts()));
             }
         }
         // The largest size keeps 12 digits, so that the products below fit into 128 bits.

@@ -62,7 +62,7 @@ impl DecimalWeight {
 
     /// The weight times a fraction, with 12 decimals: this is exact for whole bytes in TB. `None` if it
     /// is out of range.
-    pub(super) fn times(self, numerator: u128, denominator: u128) -> Option<Self> {
+    pub(crate) fn times(self, numerator: u128, denominator: u128) -> Option<Self> {
         const STEP: u128 = 1_000_000;
         let steps = (self.0 / STEP).checked_mul(numerator)? / denominator;
         let is_in_range = steps > 0 && u64::try_from(steps / (ONE / STEP)).is_ok();

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use itertools::Itertools;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -123,6 +124,32 @@ impl Unit {
             _ => return None,
         };
         Some(Self { base, exponent })
+    }
+
+    /// Whether a text has a number of bytes anywhere, as in `4TB SSD` or `2 x 4 TByte`.
+    #[must_use]
+    pub fn is_in(text: &str) -> bool {
+        // Only whole words count, so that a serial number has no unit.
+        let words =
+            text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
+        words.chain([""]).tuple_windows().any(|(word, next)| {
+            let suffix =
+                word.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == 'x');
+            let digits = word.len() - suffix.len();
+            let name = if suffix.is_empty() { next } else { suffix };
+            let unit = name.to_lowercase().replace('т', "t").replace('г', "g").replace('б', "b");
+            match unit.trim_suffix('s').trim_suffix("yte") {
+                // `2B` is a slot, and `2 to 4` a range.
+                "b" => digits > 9,
+                unit if unit.ends_with('o') && unit == name => false,
+                unit => digits > 0 && unit.len() > 1 && Self::named(unit).is_some(),
+            }
+        })
+    }
+
+    /// Whether a size in this unit is more likely to have decimals than thousands.
+    pub(crate) const fn is_large(self) -> bool {
+        self.exponent >= Self::TB.exponent
     }
 
     /// The unit of a column whose cells have these units. It doesn't depend on the sizes, so a new

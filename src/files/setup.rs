@@ -42,7 +42,7 @@ use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 pub struct Setup {
     /// The services with their weights and maximum loads, and the caps of single domains.
     ///
-    /// You can assign any other topology. In a review, it gets the sizes, weights and limits of the rules file.
+    /// You can assign any other topology. In a review, it gets the locations, sizes, weights and limits of the rules file.
     pub topology: Topology,
     /// The mapping, with addresses in place of service IDs.
     pub mapping: PrefixMapping,
@@ -59,6 +59,8 @@ pub struct Setup {
     /// a name. Outside `at_most`, it also counts if it doesn't look misspelled.
     /// Each name of a pattern counts by itself.
     pub gone: Vec<String>,
+    /// Those of them with a hold or a maximum load, and without a drain. A review warns of these.
+    pub lapsed: Vec<String>,
     /// The namespace that the file names. Give it to other plans with
     /// [`Plan::with_namespace`](crate::Plan::with_namespace).
     pub namespace: Option<String>,
@@ -174,7 +176,16 @@ impl Setup {
         stated: RulesFile,
     ) -> Self {
         let namespace = stated.namespace.clone();
-        Self { topology, mapping, options, gone: Vec::new(), namespace, run: None, stated }
+        Self {
+            topology,
+            mapping,
+            options,
+            gone: Vec::new(),
+            lapsed: Vec::new(),
+            namespace,
+            run: None,
+            stated,
+        }
     }
 
     /// Applies all that was stated to the present topology. The options then have exact names.
@@ -190,6 +201,7 @@ impl Setup {
         self.topology = naming.limit(&file, naming.weigh(&file)?)?;
         options.drain = naming.all(&file.drained).map_err(|error| error.about(RuleKey::Drained))?;
         options.hold = naming.all(&file.held).map_err(|error| error.about(RuleKey::Held))?;
+        self.lapsed = stated.lapsed(naming, &gone);
         // The options have the other names now, and the caller can edit them there.
         for names in [&mut stated.drained, &mut stated.held] {
             let expanded = names.iter().flat_map(|name| naming.expand(name));

@@ -131,7 +131,9 @@ impl PrefixMapping {
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let rules = self.rules_of_plan(options.rules).map_err(DecommissionError::from_rebalance)?;
-        let options = &DecommissionOptions { rules, ..options.clone() };
+        let topology = &*self.limiting(topology);
+        let options = &DecommissionOptions { rules, ..options.clone() }
+            .drain(topology.to_close(&options.hold));
         let goal = Goal::Decommission { services, options: options.clone() };
         let mut task = self.decommission_task(topology, &goal, options)?;
         let rules = task.bounds.rules;

@@ -64,6 +64,7 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
+        let topology = &*self.limiting(topology);
         let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
         let task = Task::repairing(self, topology, goal)?;
         task.keeping_data(task.rebalance())

@@ -150,10 +150,12 @@ impl Plan {
         }
 
         let Settings { max_loads, caps, .. } = &self.settings;
-        if !max_loads.is_empty() || topology.has_max_loads() {
+        if !max_loads.is_empty() || topology.has_max_loads() || !topology.without_limit().is_empty()
+        {
             let set_max_load = |service: Service| {
                 let max_load = max_loads.get(service.address()).copied();
-                service.with_max_load(max_load)
+                // The plan has the limits of the disks that were full at its time.
+                service.with_max_load(max_load).with_free_space(Service::LOW_SPACE)
             };
             topology = Cow::Owned(topology.with_each(topology.by_location(), set_max_load));
         }

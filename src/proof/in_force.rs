@@ -31,7 +31,7 @@ impl PrefixMapping {
     pub fn rules_in_force(&self, topology: &Topology, options: &RebalanceOptions) -> RulesInForce {
         let options = options.clone().with_drains_first(topology);
         let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
-        let topology = topology.drained(&drained);
+        let topology = self.closing(topology).drained(&drained);
         Held::new(self, &topology, &options.hold, &[]).rules_of_rebalance(
             self.implied_rules(options.rules),
             &options.hold,

@@ -88,6 +88,7 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Curve, RebalanceError> {
+        let topology = &*self.limiting(topology);
         let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
         let task = Task::repairing(self, topology, goal)?;
         let changes = task.solve(task.survey()).changes;

@@ -283,6 +283,7 @@ impl PrefixMapping {
     ) -> Result<Loss, RebalanceError> {
         let LossOptions { rules, tolerance, is_temporary, .. } = *options;
         let rules = self.rules_of_plan(rules)?;
+        let topology = &*self.limiting(topology);
         let (mapping, places) = self.located(topology);
         let degraded = topology.with_down(services);
         let check_options = CheckOptions::new(rules).tolerance(tolerance);

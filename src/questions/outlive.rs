@@ -187,6 +187,7 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
+        let topology = &*self.limiting(topology);
         let failure = Failure { level, losses };
         let mut setup =
             Setup::new(topology.clone(), self.clone(), self.options_of_plan(topology, options)?);

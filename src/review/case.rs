@@ -40,6 +40,8 @@ pub(super) struct Shared {
     pub(super) namespace: Option<String>,
     /// The names in the rules file that match no service.
     pub(super) gone: Vec<String>,
+    /// Whether a hold or a maximum load is among them.
+    pub(super) has_lapsed: bool,
     pub(super) run: Option<SeenRun>,
     /// The effects of losses before any plan.
     pub(super) exposure: OnceCell<Exposure>,

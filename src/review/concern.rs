@@ -81,7 +81,8 @@ pub enum Concern {
     EmptyHost,
     /// The next plan fills emptied services again, unless they are drained.
     Refill,
-    /// The rules or the options have [names that match no service](crate::files::Setup::gone).
+    /// The rules or the options have [names that match no service](crate::files::Setup::gone). This is a
+    /// warning if a hold or a maximum load has [lapsed](crate::files::Setup::lapsed).
     Gone,
     /// A service is too full on the way. This is a warning if it exceeds its maximum load while the plan
     /// runs. It is a note if a limited plan leaves it above its band, to help bases in danger.
@@ -115,10 +116,10 @@ impl Concern {
             Self::EmptyStart | Self::NewBases | Self::LastCopies | Self::Running => Blocks::Repair,
             Self::DataLoss | Self::LargerDataLoss | Self::QuorumLoss | Self::LargerLoss | Self::Waves
             | Self::Evacuation | Self::Waiting | Self::WithoutQuorum | Self::Missing | Self::Removals
-            | Self::Room | Self::NoSize | Self::OddWeight | Self::Location | Self::Peak => Blocks::Step,
+            | Self::Room | Self::NoSize | Self::OddWeight | Self::Location | Self::Peak | Self::Gone => Blocks::Step,
             Self::Unfinished | Self::Lock => Blocks::StalledStep,
             Self::NoRoom => Blocks::Plan,
-            Self::Absent | Self::LooseCap | Self::DataAtRisk | Self::WorstLoss | Self::Limit | Self::Gone
+            Self::Absent | Self::LooseCap | Self::DataAtRisk | Self::WorstLoss | Self::Limit
             | Self::NewDomain | Self::Load | Self::Balance | Self::EmptyHost | Self::Refill | Self::Hold => Blocks::Nothing,
         }
     }

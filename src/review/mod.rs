@@ -236,18 +236,20 @@ impl Review {
     ///
     /// `None` if it can't replace any replica. Only these stop it altogether: a [mistake](Self::mistakes), a run
     /// that is under way, a cluster that doesn't exist yet, and a whole rack or site of several hosts that is down
-    /// and neither held nor drained. Dead bases are no mistake for a repair if their services are listed.
+    /// and neither held nor drained. Dead bases are no mistake for a repair if their services are listed, nor is a
+    /// missing location.
     #[must_use]
     pub fn repair(&self) -> Option<&Repair> {
         // A truncated list has dead bases too.
         let is_listed = |name| self.topology.find(name).is_some();
-        let is_outage = |mistake: &Mistake| match mistake {
+        let is_harmless = |mistake: &Mistake| match mistake {
             Mistake::DeadBases { bases } => {
                 bases.iter().all(|&base| self.after.services_of(base).all(is_listed))
             }
+            Mistake::NoLocation { .. } => true,
             _ => false,
         };
-        self.repair.as_ref().filter(|_| self.mistakes.iter().all(is_outage))
+        self.repair.as_ref().filter(|_| self.mistakes.iter().all(is_harmless))
     }
 
     /// Whether advice brings a plan nearer to its approval: it ends an objection, and adds only milder

@@ -1,5 +1,7 @@
 //! The entry points of a review: from a setup and a wish to the case that is planned and judged.
 
+use std::collections::BTreeMap;
+
 use super::case::{Case, Shared};
 use super::guards::{Mistake, without_size};
 use super::wish::Operation;
@@ -36,6 +38,9 @@ impl Setup {
             self.with_case(resolved.clone(), |case| self.suspicious_input(case))
         };
 
+        let services = self.unlocated(resolved);
+        mistakes.extend((!services.is_empty()).then_some(Mistake::NoLocation { services }));
+
         let mut ignored = wish.ignored_settings();
         if ignores_limits(wish) {
             if self.options.max_moves.is_some() {
@@ -47,6 +52,22 @@ impl Setup {
         }
         mistakes.extend(ignored.into_iter().map(|setting| Mistake::IgnoredSetting { setting }));
         mistakes
+    }
+
+    /// The services that can get replicas, and for which neither the list nor the rules have a whole location.
+    fn unlocated(&self, wish: &Wish) -> Vec<String> {
+        let lacks_location = self.stated.lacks_location();
+        let lacking = self
+            .topology
+            .numbered()
+            .filter(|(_, service)| service.is_open() && lacks_location(service));
+        let mut lacking: BTreeMap<_, _> = lacking.collect();
+        if !lacking.is_empty() {
+            for name in [&self.options.drain, &self.options.hold, wish.leaving()].concat() {
+                self.topology.select(&name).iter().for_each(|closed| _ = lacking.remove(closed));
+            }
+        }
+        lacking.into_values().map(|service| service.address().to_owned()).collect()
     }
 
     fn suspicious_input(&self, case: &Case<'_>) -> Vec<Mistake> {
@@ -196,7 +217,12 @@ impl Setup {
             options.retain_holds(|_| false);
         }
 
-        let topology = self.topology_for(&wish);
+        let topology = self.mapping.limiting(&self.topology_for(&wish)).into_owned();
+        // A repair can't wait for their locations, and must not use them.
+        if !wish.is_check() {
+            options.hold.extend(self.unlocated(&wish));
+        }
+        options.drain.extend(topology.to_close(&options.hold));
         let mut heirs = Vec::new();
         for (listed, weighted) in self.topology.services().iter().zip(topology.services()) {
             if listed.weight() != weighted.weight() {
@@ -207,6 +233,7 @@ impl Setup {
             heirs,
             namespace: self.namespace.clone(),
             gone: self.gone.clone(),
+            has_lapsed: !self.lapsed.is_empty(),
             run: self.run.clone(),
             ..Shared::default()
         };

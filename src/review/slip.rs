@@ -26,6 +26,9 @@ pub enum Slip {
     /// Domains of this level have a [placeholder](crate::input::Placeholder) as their name. The drawback
     /// names them.
     Placeholder(Level),
+    /// The list groups the services at this level in another way than the rules or the namespace. The drawback
+    /// names a service.
+    Outdated(Level),
     /// A site with one host has almost the name of a large site.
     MisspelledSite {
         /// The site with one host.

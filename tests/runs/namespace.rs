@@ -98,6 +98,10 @@ struct Host {
     reloads_at: Duration,
     /// The new address of a service that was renumbered.
     moved_to: Option<Id>,
+    /// The name of its machine, unless that is `h` and its number.
+    name: Option<&'static str>,
+    /// The per cent of its volume that are free.
+    free_space: u8,
 }
 
 /// Work that continues in the background, even if its client is gone.
@@ -327,6 +331,16 @@ impl Namespace {
         self.started_jobs
     }
 
+    pub(crate) fn rename_host(&mut self, address: &str, name: &'static str) {
+        let id = self.id(address);
+        self.hosts[id].name = Some(name);
+    }
+
+    pub(crate) fn set_free_space(&mut self, address: &str, percent: u8) {
+        let id = self.id(address);
+        self.hosts[id].free_space = percent;
+    }
+
     /// The service of an address. An unknown address becomes a service that is down.
     pub(crate) fn id(&mut self, address: &str) -> Id {
         self.hosts.iter().position(|host| host.address == address).unwrap_or_else(|| {
@@ -339,6 +353,8 @@ impl Namespace {
                 known_at,
                 reloads_at,
                 moved_to: None,
+                name: None,
+                free_space: 70,
             });
             self.hosts.len() - 1
         })

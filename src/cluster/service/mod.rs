@@ -26,7 +26,8 @@ pub(crate) use sizes::{WeightOrigin, has_unweighed, scale_weights, weigh_by_size
 /// [`Service::with_max_load`] limits their number.
 ///
 /// With serde, a service is an object: `{"address": …, "id": …, "location":
-/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "size": "4 TB", "weight": …, "max_load": …}`.
+/// "site.rack.host.volume", "score": …, "up": …, "put_locked": …, "size": "4 TB", "weight": …, "max_load": …,
+/// "free_space": …}`.
 /// Only `address` and `location` are required. Absent keys have the defaults of [`Service::new`],
 /// and keys with default values are not written, except `score`. An unknown key is an error, and so is an
 /// empty address. Lists, sizes and drains add keys that say where a weight or a score is from.
@@ -75,6 +76,12 @@ pub struct Service {
     weight: NonZeroU16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
+    /// The whole per cent of the volume that are free, if it is nearly full.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    free_space: Option<u8>,
+    /// The number of services that share the size of this one, since they have the same volume.
+    #[serde(default = "default_weight", skip_serializing_if = "is_one")]
+    shared_by: NonZeroU16,
     /// A size that no topology has turned into a weight yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     size: Option<Box<Size>>,
@@ -159,6 +166,9 @@ impl Service {
     /// The score of a service if none is given: 100, the maximum.
     pub const DEFAULT_SCORE: i64 = 100;
 
+    /// A volume is nearly full if fewer per cent of it are free.
+    pub const LOW_SPACE: u8 = 5;
+
     /// Creates a service that is up, with the score [`Service::DEFAULT_SCORE`], the weight 1 and no
     /// ID.
     ///
@@ -177,6 +187,8 @@ impl Service {
             put_locked: false,
             weight: default_weight(),
             max_load: None,
+            free_space: None,
+            shared_by: NonZeroU16::MIN,
             size: None,
             listed_score: None,
             slots: None,
@@ -263,6 +275,7 @@ impl Service {
     pub fn with_weight(mut self, weight: NonZeroU16) -> Self {
         self.weight = weight;
         self.size = None;
+        self.shared_by = NonZeroU16::MIN;
         self.own_weight = None;
         self.unscaled_weight = None;
         self.weight_origin = WeightOrigin::Plain;
@@ -282,15 +295,15 @@ impl Service {
         Self { unscaled_weight: is_scaled.then_some(number), ..self }
     }
 
-    /// Sets the weight of another service as the default weight of this one.
+    /// Sets the weight of another service as the default weight of this one. In place of a size, it is a guess.
     pub(crate) fn with_weight_of(self, other: &Self) -> Self {
+        let weight_origin =
+            if self.lacks_size() { WeightOrigin::NoSize } else { WeightOrigin::Plain };
         let heir =
             self.with_weight_as(other.weight, false).with_unscaled_weight(other.unscaled_weight());
         // An inherited size of 1 must not look like a missing one.
-        Self {
-            unscaled_weight: other.size().map(|size| size.number).or(heir.unscaled_weight),
-            ..heir
-        }
+        let unscaled_weight = other.size().map(|size| size.number).or(heir.unscaled_weight);
+        Self { unscaled_weight, weight_origin, shared_by: other.shared_by, ..heir }
     }
 
     /// Whether the list or the rules state the weight. If not, the service inherits the weight of a
@@ -332,6 +345,39 @@ impl Service {
     pub const fn with_max_load(mut self, bases: Option<NonZeroU32>) -> Self {
         self.max_load = bases;
         self
+    }
+
+    /// Sets the whole per cent of the volume that are free, as in OpenIO's `stat.space`.
+    ///
+    /// Below [`Service::LOW_SPACE`], each operation gives the service its present load as its
+    /// [maximum](Service::with_max_load), unless it has one. Without any replica, it counts as drained.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    #[doc = crate::util::example!(mapping)]
+    ///
+    /// let moves = |percent| {
+    ///     let larger = cluster.with(host(5).with_free_space(percent)).unwrap();
+    ///     mapping.rebalance(&larger, &RebalanceOptions::new(rules)).unwrap().moves()
+    /// };
+    /// assert_eq!([moves(5), moves(4)], [9, 0]);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn with_free_space(self, percent: u8) -> Self {
+        Self { free_space: Some(percent).filter(|&percent| percent < Self::LOW_SPACE), ..self }
+    }
+
+    /// The [free space](Service::with_free_space), if it is low, and the service could get replicas otherwise.
+    #[must_use]
+    pub fn low_space(&self) -> Option<u8> {
+        self.free_space.filter(|&percent| percent < Self::LOW_SPACE && self.is_open())
+    }
+
+    /// Whether the volume is nearly full, and no maximum load says how many bases it may have.
+    pub(crate) fn lacks_limit(&self) -> bool {
+        self.low_space().is_some() && self.max_load.is_none()
     }
 
     /// The address, usually `ip:port`.

@@ -3,12 +3,13 @@
 use std::num::NonZeroU16;
 use std::sync::Arc;
 
-use itertools::Itertools;
+use itertools::{Itertools, izip};
 use serde::{Deserialize, Serialize};
 
 use super::Service;
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::input_error::InputError;
+use crate::cluster::location::Level;
 use crate::cluster::size::{Size, Unit};
 
 /// Where the weight of a service is from.
@@ -50,6 +51,8 @@ impl Service {
     /// Sets the size of the disk, in place of a weight. A [`Topology`](crate::Topology) scales the sizes of its
     /// services to whole [weights](Service::weight).
     ///
+    /// Services of one machine with the same volume and the same size share this size.
+    ///
     /// If some services have sizes, one without a size counts like most others. For a review, that is a mistake.
     ///
     /// # Examples
@@ -76,6 +79,11 @@ impl Service {
         self.size.as_deref().copied().or_else(|| self.has_size().then(scaled))
     }
 
+    /// The part of the [size](Service::unscaled_weight) that is for this service.
+    pub(crate) fn own_part(&self) -> DecimalWeight {
+        part_of(self.unscaled_weight(), self.shared_by)
+    }
+
     /// Whether the service is as its caller has made it, so that no size has affected its weight.
     fn is_unweighed(&self) -> bool {
         let is_plain = matches!(self.weight_origin, WeightOrigin::Plain | WeightOrigin::Blank);
@@ -94,6 +102,7 @@ impl Service {
     /// Takes the stated weight back.
     pub(crate) fn unset_number(&mut self, origin: WeightOrigin) {
         self.weight = NonZeroU16::MIN;
+        self.shared_by = NonZeroU16::MIN;
         self.unscaled_weight = None;
         self.own_weight = None;
         self.weight_origin = origin;
@@ -189,10 +198,37 @@ pub(crate) fn scale_weights(services: &mut [Service]) {
     };
 
     let numbers: Vec<_> = services.iter().map(number_of).collect();
-    let weights = DecimalWeight::scale(&numbers);
-    for ((service, number), weight) in services.iter_mut().zip(numbers).zip(weights) {
+    let sharers = count_sharers(services, &numbers);
+    let parts = numbers.iter().zip(&sharers).map(|(&number, &count)| part_of(number, count));
+    let weights = DecimalWeight::scale(&parts.collect_vec());
+    for (service, number, weight, shared_by) in izip!(services, numbers, weights, sharers) {
         let scaled = service.clone().with_weight_as(weight, service.has_own_weight());
         let weight_origin = service.weight_origin.clone();
-        *service = Service { weight_origin, ..scaled.with_unscaled_weight(number) };
+        *service = Service { shared_by, weight_origin, ..scaled.with_unscaled_weight(number) };
     }
+}
+
+fn part_of(size: DecimalWeight, sharers: NonZeroU16) -> DecimalWeight {
+    if sharers == NonZeroU16::MIN {
+        size
+    } else {
+        size.times(1, sharers.get().into()).unwrap_or(size)
+    }
+}
+
+/// For each service, the number of those that have its volume and its size. Different sizes are quotas.
+fn count_sharers(services: &[Service], numbers: &[DecimalWeight]) -> Vec<NonZeroU16> {
+    let volumes = services.iter().zip(numbers).map(|(service, number)| {
+        // A location of one part is often the name of a host.
+        let is_volume = service.location.token(Level::Host).is_some() && !service.is_imagined();
+        let machine = service.address.rsplit_once(':').map(|(machine, _)| machine);
+        (is_volume && (service.has_size() || service.lacks_size())).then_some((
+            &service.location,
+            machine,
+            number,
+        ))
+    });
+    let counts = volumes.clone().flatten().counts();
+    let count = |volume| u16::try_from(counts[&volume]).ok().and_then(NonZeroU16::new);
+    volumes.map(|volume| volume.and_then(count).unwrap_or(NonZeroU16::MIN)).collect()
 }

@@ -24,6 +24,8 @@ use self::numbers::Marks;
 use self::sizes::{Candidates, Place};
 use super::location::Location;
 use super::service::{Service, WeightOrigin};
+use super::size::Size;
+use super::topology::ip_of;
 use crate::util::{Brief, Limit, Scalar, byte_offset, debug_struct};
 
 pub use error::ServiceListError;
@@ -147,9 +149,9 @@ pub struct ServiceList {
     /// The number of skipped services of each type.
     other_types: BTreeMap<String, usize>,
     without_score: usize,
-    /// Whether some service has a value under `weight`.
-    has_weights: bool,
-    size_key: Option<String>,
+    weights_among_sizes: usize,
+    reading: Option<Box<(String, Size)>>,
+    size_key: Option<Box<str>>,
     ignored_size_keys: Vec<String>,
 }
 
@@ -157,7 +159,7 @@ impl fmt::Debug for ServiceList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => ServiceList {
             services: Brief(services), passed_over, other_types, without_score,
-            has_weights, size_key, ignored_size_keys: Brief(ignored_size_keys),
+            weights_among_sizes, reading, size_key, ignored_size_keys: Brief(ignored_size_keys),
         }}
     }
 }
@@ -227,14 +229,17 @@ impl ServiceList {
                 None => error,
             })?;
             Limit::Services.check(list.services.len())?;
-            sizes.add(&fields, line);
+            sizes.add(&fields, line, fields.get(&WEIGHT_KEYS) != Field::Absent);
         }
 
-        if let Some(column) = sizes.chosen(list.has_weights) {
+        if let Some(column) = sizes.chosen() {
+            list.weights_among_sizes = sizes.weights();
+            list.reading = column.chosen_reading().map(Box::new);
             sizes.weigh(column, &mut list.services);
-            list.size_key = Some(column.key.clone());
+            list.size_key = Some(column.key.as_str().into());
         }
-        let ignored = sizes.named_keys().filter(|&key| Some(key) != list.size_key.as_ref());
+        let ignored =
+            sizes.named_keys().filter(|&key| Some(key.as_str()) != list.size_key.as_deref());
         list.ignored_size_keys = ignored.cloned().collect();
         if !options.awaits_rules
             && let Some(error) = list.services.iter().find_map(Service::size_error)
@@ -271,13 +276,13 @@ impl ServiceList {
             None => Service::DEFAULT_SCORE,
         };
 
-        self.has_weights |= !matches!(fields.get(&WEIGHT_KEYS), Field::Absent);
         let mut service = Service::new(address, location)
             .with_score(score)
             .with_put_locked(state.is_put_locked)
             .with_slots(fields.get(&["tag.slots", "Slots", "slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
+            .with_free_space(read_free_space(fields))
             .with_max_load(read_max_load(address, fields)?);
         if fields.first(&WEIGHT_KEYS) == Some(Field::Absent) {
             service.unset_number(WeightOrigin::Blank);
@@ -303,6 +308,35 @@ impl ServiceList {
     #[must_use]
     pub fn size_key(&self) -> Option<&str> {
         self.size_key.as_deref()
+    }
+
+    /// The number of services whose weight counts in place of their size, in the unit of the other sizes.
+    #[must_use]
+    pub const fn weights_among_sizes(&self) -> usize {
+        self.weights_among_sizes
+    }
+
+    /// If each size has two readings, as `1.819` does, and both give the same proportions: the first size as it is
+    /// written, and as it counts. Sizes in TB have decimals, and those in GB have thousands.
+    #[must_use]
+    pub fn reading(&self) -> Option<(&str, Size)> {
+        self.reading.as_deref().map(|(text, size)| (text.as_str(), *size))
+    }
+
+    /// The last service, if it has no IP address, and its size is the sum of the others, as in a row of totals.
+    #[must_use]
+    pub fn likely_total(&self) -> Option<&Service> {
+        let (last, others) = self.services.split_last()?;
+        let size = |service: &Service| service.unscaled_weight().parts().0;
+        let sum: u128 = others
+            .iter()
+            .filter(|service| !service.lacks_size())
+            .map(size)
+            .fold(0, u128::saturating_add);
+        // A spreadsheet shows rounded numbers.
+        let is_sum =
+            others.len() > 1 && last.has_own_weight() && sum.abs_diff(size(last)) <= sum / 1000;
+        (is_sum && ip_of(last.address()).is_none()).then_some(last)
     }
 
     /// The other keys that are named like sizes. Their values are no sizes, such as `2U`, or another key
@@ -369,6 +403,18 @@ fn read_up(address: &str, fields: &Fields<'_>) -> Result<bool, ServiceListError>
         Ok(is_up) => Ok(is_up.unwrap_or(true)),
         Err(text) => Err(ServiceListError::Up { address: address.to_owned(), text }),
     }
+}
+
+/// The whole per cent that are free, or 100 without this statistic.
+fn read_free_space(fields: &Fields<'_>) -> u8 {
+    let tag = fields.tags().find(|(key, _)| *key == "stat.space").map(|(_, field)| field);
+    let (Field::Text(text) | Field::Other(text)) =
+        tag.unwrap_or_else(|| fields.get_or_part("free_space", "Stats", "stat.space"))
+    else {
+        return 100;
+    };
+    let Ok(percent @ 0.0..) = text.parse::<f64>() else { return 100 };
+    (0..Service::LOW_SPACE).find(|&whole| percent < f64::from(whole + 1)).unwrap_or(100)
 }
 
 const WEIGHT_KEYS: [&str; 2] = ["weight", "Weight"];

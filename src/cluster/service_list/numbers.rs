@@ -1,6 +1,8 @@
 //! Numbers as spreadsheets write them. `1.920` and `1,920` have two readings, so the other numbers
 //! of their column decide.
 
+use itertools::Itertools;
+
 use crate::cluster::input_error::InputError;
 
 /// A cell as a plain number, if its decimal mark is a point and if it is a comma.
@@ -24,6 +26,23 @@ impl Marks {
             marks.needs_comma |= with_comma.is_some() && with_point.is_none();
         }
         marks
+    }
+
+    /// The marks for a column in which all numbers have two readings, and the same mark. Both readings then give the
+    /// same proportions. `has_decimals` chooses one. Without it, a point is the decimal mark.
+    pub(super) fn of_uniform<'c>(
+        cells: impl Iterator<Item = &'c str>,
+        has_decimals: Option<bool>,
+    ) -> Option<Self> {
+        let numbers =
+            cells.map(|cell| (cell, readings(cell))).filter(|(_, both)| *both != (None, None));
+        let mut points = numbers.map(|(cell, both)| match both {
+            (Some(first), Some(second)) if first != second => Some(cell.contains('.')),
+            _ => None,
+        });
+        let is_point = points.all_equal_value().ok()??;
+        let needs_point = has_decimals.is_none_or(|has_decimals| has_decimals == is_point);
+        Some(Self { needs_point, needs_comma: !needs_point })
     }
 
     /// A number with a decimal point, and without groups. Any other text stays as it is. The reason of

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::izip;
+
 use super::fields::{Field, Fields};
 use super::keys::{SizeKey, Value, absent_key_hint, own_values, value_of};
 use super::numbers::Marks;
@@ -23,6 +25,8 @@ pub(super) struct Candidates {
     named: BTreeMap<SizeKey, Column>,
     /// The line of each service, if the list has rows.
     lines: Vec<Option<usize>>,
+    /// Whether each service has a weight that counts in place of a size.
+    has_weight: Vec<bool>,
 }
 
 /// The values under one key.
@@ -49,7 +53,8 @@ impl Candidates {
     }
 
     /// Keeps the values of the next service.
-    pub(super) fn add(&mut self, entry: &Fields<'_>, line: Option<usize>) {
+    pub(super) fn add(&mut self, entry: &Fields<'_>, line: Option<usize>, has_weight: bool) {
+        self.has_weight.push(has_weight && self.stated.is_none());
         let service = self.lines.len();
         self.lines.push(line);
         if let Some(column) = &mut self.stated {
@@ -72,9 +77,9 @@ impl Candidates {
         self.named.values().filter(|column| !column.cells.is_empty()).map(|column| &column.key)
     }
 
-    /// The column that is stated, or else the only one with sizes, unless the list has weights.
-    pub(super) fn chosen(&self, has_weights: bool) -> Option<&Column> {
-        if self.stated.is_some() || has_weights {
+    /// The column that is stated, or else the only one with sizes, unless all services have weights.
+    pub(super) fn chosen(&self) -> Option<&Column> {
+        if self.stated.is_some() || !self.has_weight.contains(&false) {
             return self.stated.as_ref();
         }
         let mut sized = self.named.iter().filter(|(_, column)| column.has_sizes());
@@ -84,7 +89,12 @@ impl Candidates {
         (!has_rival).then_some(first)
     }
 
-    /// Gives each service its size in a column, or the reason why it has none.
+    /// The number of services with a weight.
+    pub(super) fn weights(&self) -> usize {
+        self.has_weight.iter().filter(|&&has_weight| has_weight).count()
+    }
+
+    /// Gives each service its size in a column, or the reason why it has none. A weight counts in the unit of the sizes.
     pub(super) fn weigh(&self, column: &Column, services: &mut [Service]) {
         let readings = column.readings();
         let unit = column.unit(&readings);
@@ -94,8 +104,14 @@ impl Candidates {
         }
 
         let absent = self.absent_error(column).map(WeightOrigin::bad_cell);
-        for ((service, cell), &line) in services.iter_mut().zip(cells).zip(&self.lines) {
+        for (service, cell, &line, &has_weight) in
+            izip!(&mut *services, cells, &self.lines, &self.has_weight)
+        {
             service.set_weight_unit(unit);
+            if has_weight {
+                service.set_number(service.unscaled_weight(), WeightOrigin::BareSize);
+                continue;
+            }
             let place = Place { line, address: service.address(), key: &column.key };
             let origin = match (cell, &absent) {
                 (Some((_, Ok((number, origin)))), _) => {
@@ -133,7 +149,7 @@ impl Column {
         }
     }
 
-    /// Whether some cell is a size, or a number with two readings. `2U` and `45%` are neither.
+    /// Whether some cell is a size, a number with two readings, or a text with bytes. `2U` and `45%` are none.
     fn has_sizes(&self) -> bool {
         let may_be_size =
             |reading: Reading| reading.map_or_else(|error| error.hint.is_some(), |_| true);
@@ -141,8 +157,31 @@ impl Column {
     }
 
     fn readings(&self) -> Vec<Reading> {
-        let marks = Marks::of(self.cells.iter().map(|cell| Unit::split(&cell.text).0));
+        let marks = self.chosen_marks().unwrap_or_else(|| Marks::of(self.numbers()));
         self.cells.iter().map(|cell| cell.read(&marks)).collect()
+    }
+
+    fn numbers(&self) -> impl Iterator<Item = &str> {
+        self.cells.iter().map(|cell| Unit::split(&cell.text).0)
+    }
+
+    /// The marks, if no cell shows them, and they don't affect the proportions. The unit then decides.
+    fn chosen_marks(&self) -> Option<Marks> {
+        if self.cells.iter().any(|cell| cell.is_json) {
+            return None;
+        }
+        let unit = self
+            .cells
+            .iter()
+            .find_map(|cell| Unit::split(&cell.text).1)
+            .or(Unit::in_name(&self.key));
+        Marks::of_uniform(self.numbers(), unit.map(Unit::is_large))
+    }
+
+    /// If all sizes have two readings: the first one as it is written, and as it counts.
+    pub(super) fn chosen_reading(&self) -> Option<(String, Size)> {
+        let marks = self.chosen_marks()?;
+        self.cells.iter().find_map(|cell| Some((cell.text.clone(), cell.read(&marks).ok()?)))
     }
 
     /// The common unit of the cells if most have one, or else the unit in the name of the column.
@@ -184,7 +223,12 @@ impl Cell {
         {
             return Ok(Size { number, unit });
         }
-        let number = marks.plain(digits)?.parse().map_err(|_| InputError::default())?;
+        let invalid = |_| {
+            let hint = Unit::is_in(&self.text)
+                .then(|| "write only a number and its unit, as in 4 TB".to_owned());
+            InputError { hint, ..InputError::default() }
+        };
+        let number = marks.plain(digits)?.parse().map_err(invalid)?;
         Ok(Size { number, unit })
     }
 }

@@ -8,6 +8,7 @@ mod limits;
 mod names;
 mod planned;
 mod sizes;
+mod sources;
 mod states;
 mod stored;
 #[cfg(feature = "review")]

@@ -5,23 +5,25 @@ use std::sync::Arc;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use super::sources::Regrouped;
 use super::{Topology, TopologyError};
 use crate::cluster::service::Service;
 
-/// The signs that a topology lacks services of its cluster.
+/// The signs that a topology lacks services of its cluster, or has outdated locations.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Gaps {
     /// The names of services that are known to be up, although the topology lacks them. They ascend.
     up: Arc<[String]>,
     has_skipped_rows: bool,
+    pub(super) regrouped: Option<Arc<Regrouped>>,
 }
 
 impl Topology {
-    /// The same topology with the scores, locks and states that the services have in `current`, such as
+    /// The same topology with the scores, locks, states and free space that the services have in `current`, such as
     /// the list of the conscience. A service without an ID gets that too. One that `current` lacks is down.
     ///
     /// A service that is up in `current`, and that this topology lacks, is a
-    /// mistake (`review::Mistake::UnknownServices`) if it holds bases.
+    /// mistake (`review::Mistake::UnknownServices`) if it holds bases. A review warns if the locations of the two disagree.
     ///
     /// # Errors
     ///
@@ -49,8 +51,10 @@ impl Topology {
         let unlisted = up.filter(|service| updated.find(service.address()).is_none());
         let names =
             unlisted.flat_map(|service| service.id().into_iter().chain([service.address()]));
-        let gaps = Gaps { up: names.map(str::to_owned).sorted().collect(), ..self.gaps };
-        Ok(Self { gaps, ..updated })
+        let gaps = Gaps { up: names.map(str::to_owned).sorted().collect(), ..self.gaps.clone() };
+        let location_of =
+            |service: &Service| Some(current.at(current.find(service.address())?).location());
+        Ok(Self { gaps, ..updated }.compared_with(location_of, false))
     }
 
     /// Notes that the reader of the list has skipped a row, such as one without an address. Any service
@@ -78,7 +82,8 @@ impl Service {
         let updated = self
             .with_up(other.is_up())
             .with_score(other.score())
-            .with_put_locked(other.is_put_locked());
+            .with_put_locked(other.is_put_locked())
+            .with_free_space(other.low_space().unwrap_or(Self::LOW_SPACE));
         match other.id() {
             Some(id) if updated.id().is_none() => updated.with_id(id),
             _ => updated,

@@ -125,6 +125,8 @@ struct KnownKeys {
     put_locked: Value,
     weight: Value,
     max_load: Value,
+    free_space: Value,
+    shared_by: Value,
     size: Value,
     listed_score: Value,
     slots: Value,

@@ -160,6 +160,7 @@ impl RulesFile {
     pub fn cap(&self, plan: &Plan, topology: &Topology) -> Result<Topology, InputError> {
         let replicas = plan.goal().map(|goal| goal.rules().replicas());
         let rules = self.rules_with(replicas).map_err(|error| InputError::of(&error))?;
+        let topology = &self.located(topology);
         let naming = Naming { cluster: topology, mapping: None };
         let mut caps = naming.caps(&self.current(naming).0)?;
         if caps.is_empty() {
@@ -198,7 +199,7 @@ impl Naming<'_> {
         let caps = self.caps(file)?;
         // Without caps in the file, the topology keeps those that it has.
         let capped = if caps.is_empty() { topology } else { topology.with_named_caps(caps) };
-        let limited = self.with_max_loads(file, capped)?;
+        let limited = self.with_max_loads(file, &capped)?;
         if file.max_load.is_empty() && file.weight.is_empty() {
             return Ok(limited);
         }
@@ -206,18 +207,25 @@ impl Naming<'_> {
         Ok(limited.with_joining_rules(rules))
     }
 
-    fn with_max_loads(self, file: &RulesFile, topology: Topology) -> Result<Topology, InputError> {
+    fn with_max_loads(self, file: &RulesFile, topology: &Topology) -> Result<Topology, InputError> {
+        let topology = self
+            .mapping
+            .map_or_else(|| topology.clone(), |mapping| mapping.limiting(topology).into_owned());
         if file.max_load.is_empty() {
             return Ok(topology);
         }
-        // A name overrides `*`, which overrides the list of services.
+        // A name overrides `*`, which overrides the list of services. Only a name lets a nearly full disk grow.
         let common_max = file.max_load.get(ALL_SERVICES).copied();
         let mut by_name = file.max_load.clone();
         by_name.remove(ALL_SERVICES);
         let named = self.by_service(&by_name).map_err(|error| error.about(RuleKey::MaxLoad))?;
         Ok(topology.with_edited(|services| {
             for (service, named_max) in services.iter_mut().zip(named) {
-                let max_load = named_max.or(common_max).or(service.max_load());
+                let unnamed = match (service.low_space(), common_max) {
+                    (Some(_), Some(_)) => service.max_load().min(common_max),
+                    _ => common_max.or(service.max_load()),
+                };
+                let max_load = named_max.or(unnamed);
                 *service = service.clone().with_max_load(max_load);
             }
         }))

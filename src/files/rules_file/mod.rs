@@ -1,6 +1,7 @@
 //! The rules file, and how it is applied to a list of services and a mapping.
 
 mod limits;
+mod locations;
 mod names;
 mod sizes;
 mod values;
@@ -22,12 +23,12 @@ use thiserror::Error;
 
 use self::limits::{read_max_loads, write_max_loads};
 use self::values::{
-    read_digits, read_load_level, read_min_dist, read_parsed, read_proxies, read_replicas,
-    read_some_parsed, read_weights,
+    read_digits, read_load_level, read_locations, read_min_dist, read_parsed, read_proxies,
+    read_replicas, read_some_parsed, read_weights,
 };
 use crate::cluster::{
-    Base, Digits, InputError, Level, ListOptions, LoadLevel, MinDist, MissingLocation, RuleKey,
-    Rules, RulesError, RulesObject, Size, Tolerance, Topology, read_services,
+    Base, Digits, InputError, Level, ListOptions, LoadLevel, Location, MinDist, MissingLocation,
+    RuleKey, Rules, RulesError, RulesObject, Size, Tolerance, Topology, read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
@@ -83,6 +84,10 @@ pub struct RulesFile {
     /// The domains that get equal loads.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_load_level")]
     pub level: Option<LoadLevel>,
+    /// The locations of the services by address or ID. One counts if the listed one lacks levels.
+    /// [`RulesFile::store_locations`] takes them from a list.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_locations")]
+    pub location: BTreeMap<String, Location>,
     /// Whether a service without a location is on the [host of its address](MissingLocation::UseHost),
     /// and [bare host names](Topology::with_host_locations) are hosts.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "truth")]
@@ -105,7 +110,7 @@ pub struct RulesFile {
     /// The number of replicas of each base. Defaults to 3, or the larger number that all bases have.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_replicas")]
     pub replicas: Option<u16>,
-    /// The sizes of the services by address or ID, for a list that has neither sizes nor weights.
+    /// The sizes of the services by address or ID, for a list that has no size or weight for them.
     /// [`RulesFile::store_sizes`] takes them from a list that has some.
     #[serde(skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "read_weights")]
     pub size: BTreeMap<String, Size>,
@@ -219,12 +224,6 @@ impl RulesFile {
         Topology::new(list).map_err(|error| InputError::new(error).under("services"))
     }
 
-    /// The cluster in which bare names are hosts, if the file says so.
-    pub(crate) fn located(&self, cluster: &Topology) -> Topology {
-        let on_hosts = self.location_from_address.filter(|&is_set| is_set);
-        on_hosts.and_then(|_| cluster.with_host_locations()).unwrap_or_else(|| cluster.clone())
-    }
-
     /// Takes over all that `later` states, as the command line does with its options. A value
     /// replaces that of the same key, level or name. Drained and held names are added. Another
     /// namespace, or any proxy, replaces all proxies.
@@ -243,9 +242,9 @@ impl RulesFile {
         // The pattern names every field, so a new key can't be forgotten here.
         #[rustfmt::skip]
         let Self {
-            at_most, degradation, digits, drained, held, held_bases, level, location_from_address,
-            max_load, min_dist, namespace, proxies, replicas, size, spread, tolerance, weight,
-            weight_from,
+            at_most, degradation, digits, drained, held, held_bases, level, location,
+            location_from_address, max_load, min_dist, namespace, proxies, replicas, size, spread,
+            tolerance, weight, weight_from,
         } = later.clone();
 
         if let Some(caps) = at_most {
@@ -267,6 +266,7 @@ impl RulesFile {
         self.tolerance = tolerance.or(self.tolerance);
         self.weight_from = weight_from.or(self.weight_from.take());
         self.max_load.extend(max_load);
+        self.location.extend(location);
         self.size.extend(size);
         self.weight.extend(weight);
         add_names(&mut self.drained, drained);

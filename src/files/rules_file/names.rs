@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::limits::ALL_SERVICES;
 use super::{Naming, RulesFile};
-use crate::cluster::{InputError, ServiceIndex, names_of};
+use crate::cluster::{InputError, ServiceIndex, Topology, names_of};
 use crate::util::Limit;
 
 /// No name of a service or a location has more parts, even with the dots of a host.
@@ -23,7 +23,7 @@ impl RulesFile {
     pub fn check_limits(&self) -> Result<(), InputError> {
         let lists = self.drained.iter().chain(&self.held).chain(&self.held_bases);
         let keys = self.weight.keys().chain(self.max_load.keys());
-        let mut count = self.size.len();
+        let mut count = self.size.len().max(self.location.len());
         Limit::Names.check(count)?;
         for name in lists.chain(keys).chain(self.named_caps().map(|(name, _)| name)) {
             count += names_of(name)?.len().max(1);
@@ -52,6 +52,63 @@ impl RulesFile {
         let mut gone = overlapping(&(&others | &capped), &retired);
         gone.extend(others.into_iter().filter(|name| naming.is_gone(name)).chain(retired));
         gone.into_iter().map(str::to_owned).collect()
+    }
+
+    /// Those of the `gone` names that a hold or a maximum load has, and no drain. Their services may have been
+    /// renamed, and would then get further bases.
+    pub(in crate::files) fn lapsed(&self, naming: Naming<'_>, gone: &[String]) -> Vec<String> {
+        if gone.is_empty() {
+            return Vec::new();
+        }
+        let file = self.expanded(naming);
+        let limited = file.held.iter().chain(file.max_load.keys());
+        let limited =
+            limited.filter(|name| gone.binary_search(name).is_ok()).map(String::as_str).collect();
+        let retired = overlapping(&limited, &file.drained.iter().map(String::as_str).collect());
+        limited.difference(&retired).map(|&name| name.to_owned()).collect()
+    }
+
+    /// The entries that have no effect on a list, although it has their services, each with its key. These are
+    /// sizes that the list overrules, sizes and locations for other names than addresses and IDs, and weights and
+    /// maximum loads whose services all have more specific ones.
+    #[must_use]
+    pub fn without_effect(&self, cluster: &Topology) -> Vec<(&'static str, String)> {
+        let located = self.located(cluster);
+        let cluster = &self.with_stored_sizes(&located).unwrap_or(located);
+        let naming = Naming { cluster, mapping: None };
+        let is_other_name =
+            |name: &String| cluster.find(name).is_none() && !naming.is_unknown(name);
+        let is_overruled = |name: &String| {
+            let service = cluster.find(name).map(|index| cluster.at(index));
+            service.is_some_and(|service| {
+                self.size[name].in_unit(service.weight_unit()) != Some(service.unscaled_weight())
+            })
+        };
+        let hidden = |names: Vec<&String>| -> Vec<String> {
+            let by_name = names.iter().map(|&name| (name.clone(), name)).collect();
+            let Ok(winners) = naming.by_service(&by_name) else { return Vec::new() };
+            let winners: BTreeSet<_> = winners.into_iter().flatten().collect();
+            names.into_iter().filter(|name| !winners.contains(name)).cloned().collect()
+        };
+
+        let (file, _) = self.current(naming);
+        let sizes = self.size.keys().filter(|name| is_other_name(name) || is_overruled(name));
+        let found = [
+            ("size", sizes.cloned().collect()),
+            (
+                "location",
+                self.location.keys().filter(|name| is_other_name(name)).cloned().collect(),
+            ),
+            ("weight", hidden(file.weight.keys().collect())),
+            (
+                "max_load",
+                hidden(file.max_load.keys().filter(|name| *name != ALL_SERVICES).collect()),
+            ),
+        ];
+        found
+            .into_iter()
+            .flat_map(|(key, names)| names.into_iter().map(move |name| (key, name)))
+            .collect()
     }
 
     /// Removes names from `drained`, `held`, `weight`, `at_most` and `max_load`. They have to be
@@ -93,7 +150,7 @@ impl RulesFile {
     }
 
     /// The same rules, with the names of each pattern in its place.
-    fn expanded(&self, naming: Naming<'_>) -> Self {
+    pub(super) fn expanded(&self, naming: Naming<'_>) -> Self {
         let mut file = self.clone();
         file.drained = file.drained.into_iter().unique().collect();
         file.held = file.held.into_iter().unique().collect();

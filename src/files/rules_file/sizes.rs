@@ -3,15 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use itertools::Itertools;
+use itertools::{Itertools, izip};
 
 use super::RulesFile;
+use super::locations::stored;
 use crate::cluster::{InputError, RuleKey, Service, Topology, Unit, WeightOrigin, scale_weights};
 use crate::mapping::Naming;
 
 impl RulesFile {
     /// Replaces the stored sizes by [those of a cluster](Topology::sizes), if it has any. A service that
-    /// needs no size, and has none, keeps the stored one.
+    /// needs no size, and has none, keeps the stored one. So does one with a blank weight.
+    ///
+    /// A size that is new or has changed ends the `weight` of its service, which would hide it.
     ///
     /// # Errors
     ///
@@ -37,6 +40,9 @@ impl RulesFile {
     /// ```
     pub fn store_sizes(&mut self, cluster: &Topology) -> Result<(), InputError> {
         self.require_listed_sizes(cluster)?;
+        let filled =
+            has_blank_weights(cluster).then(|| self.with_stored_sizes(cluster)).transpose()?;
+        let cluster = filled.as_ref().unwrap_or(cluster);
         // A list of sizes need not have the locations that the rules name, so no name is an error here.
         let naming = Naming { cluster, mapping: None };
         let names = self.drained.iter().chain(&self.held).chain(self.weight.keys());
@@ -60,12 +66,50 @@ impl RulesFile {
             }
         }
         if !sizes.is_empty() {
+            let is_changed = |service: &Service| {
+                let Some(new) = sizes.get(service.address()) else { return false };
+                stored(&self.size, service).and_then(|old| old.in_unit(new.unit))
+                    != Some(new.number)
+            };
+            let changed = cluster.services().iter().map(is_changed).collect_vec();
+            self.end_weights(naming, &changed);
             self.size = sizes;
         }
         Ok(())
     }
 
-    /// The cluster with the stored sizes, unless it has weights that are no sizes. Its own sizes are
+    /// Takes the weights of some services back. Others with the same entry get one for their address.
+    fn end_weights(&mut self, naming: Naming<'_>, is_ended: &[bool]) {
+        let weights = |file: &Self| {
+            let mut weights = file.expanded(naming).weight;
+            weights.retain(|name, _| naming.services_named(name).is_ok());
+            (naming.by_service(&weights).unwrap_or_default(), weights)
+        };
+        let (before, names) = weights(self);
+        let has_ended = |name: &String| {
+            naming
+                .services_named(name)
+                .unwrap_or_default()
+                .iter()
+                .any(|service| is_ended[service.index()])
+        };
+        if !names.keys().any(has_ended) {
+            return;
+        }
+        self.weight = self.expanded(naming).weight;
+        self.weight.retain(|name, _| !(names.contains_key(name) && has_ended(name)));
+
+        let (after, _) = weights(self);
+        for (service, old, new, is_ended) in
+            izip!(naming.cluster.services(), before, after, is_ended)
+        {
+            if let Some(old) = old.filter(|_| old != new && !is_ended) {
+                self.weight.insert(service.address().to_owned(), old);
+            }
+        }
+    }
+
+    /// The cluster with the stored sizes, unless it has weights that are no sizes, and no blank one. Its own sizes are
     /// newer, so they stay. Beside any sizes, a service without one is marked.
     pub(super) fn with_stored_sizes(&self, cluster: &Topology) -> Result<Topology, InputError> {
         if self.size.is_empty() {
@@ -82,17 +126,22 @@ impl RulesFile {
             !(service.has_own_weight() || service.is_imagined() || (has_sizes && has_bad_cell))
         };
         let knows_sizes = !self.size.is_empty() || self.weight_units().next().is_some();
-        let takes_sizes = has_sizes || (knows_sizes && !has_own_weights(cluster));
+        let takes_sizes =
+            has_sizes || (knows_sizes && (!has_own_weights(cluster) || has_blank_weights(cluster)));
         if !takes_sizes || !cluster.services().iter().any(needs_size) {
             return Ok(cluster.clone());
         }
 
         let unit = if has_sizes { cluster.weight_unit() } else { self.stored_unit() };
         Ok(cluster.clone().with_edited(|services| {
-            for service in services.iter_mut().filter(|service| needs_size(service)) {
-                let stored =
-                    self.size.get(service.address()).or_else(|| self.size.get(service.id()?));
-                match stored.and_then(|&size| Some((size.in_unit(unit)?, size))) {
+            for service in services.iter_mut().filter(|service| needs_size(service) || !has_sizes) {
+                match stored(&self.size, service)
+                    .and_then(|&size| Some((size.in_unit(unit)?, size)))
+                {
+                    _ if service.is_imagined() => continue,
+                    _ if service.has_own_weight() => {
+                        service.set_number(service.unscaled_weight(), WeightOrigin::BareSize);
+                    }
                     Some((number, size)) => service.set_number(number, WeightOrigin::of(size)),
                     None => service.unset_number(WeightOrigin::NoSize),
                 }
@@ -130,6 +179,10 @@ impl RulesFile {
         });
         Err(error.about(RuleKey::WeightFrom))
     }
+}
+
+fn has_blank_weights(cluster: &Topology) -> bool {
+    cluster.services().iter().any(|service| *service.weight_origin() == WeightOrigin::Blank)
 }
 
 fn has_own_weights(cluster: &Topology) -> bool {

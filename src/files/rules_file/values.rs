@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde::de::{Deserializer, Error, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-use crate::cluster::{Digits, Level, LoadLevel, MinDist, Size};
+use crate::cluster::{Digits, Level, LoadLevel, Location, MinDist, Size};
 use crate::util::{Limit, Scalar, Shown, flat, read_whole};
 
 /// A value as text, without quotes and without white space around it.
@@ -172,6 +172,16 @@ pub(super) fn read_weights<'de, D: Deserializer<'de>>(
         weights.insert(name, weight);
     }
     Ok(weights)
+}
+
+pub(super) fn read_locations<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, Location>, D::Error> {
+    let read = |(name, value): (String, Value)| match Location::deserialize(&value) {
+        Ok(location) => Ok((name, location)),
+        Err(error) => Err(D::Error::custom(format_args!("{}: {error}", Shown(&name)))),
+    };
+    read_by_name(deserializer)?.into_iter().map(read).collect()
 }
 
 fn invalid_weight_message(name: &str, value: &Value) -> String {

@@ -169,7 +169,8 @@ impl PrefixMapping {
         digits: Digits,
         options: &BootstrapOptions,
     ) -> Result<Self, Unsatisfiable> {
-        let topology = with_put_locked_drained(topology);
+        let open = topology.drained(&topology.without_limit());
+        let topology = with_put_locked_drained(&open);
         let shares = Shares::new(&topology, digits, options.rules)?;
         let replicas = usize::from(options.rules.replicas());
 

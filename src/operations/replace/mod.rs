@@ -109,6 +109,7 @@ impl PrefixMapping {
         pairs: impl IntoIterator<Item = (O, N)>,
         options: &ReplaceOptions,
     ) -> Result<Plan, ReplaceError> {
+        let topology = &*self.limiting(topology);
         let pairs: Vec<_> = pairs.into_iter().collect();
         let names: Vec<_> = pairs
             .iter()

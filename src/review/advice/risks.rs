@@ -83,8 +83,10 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Vec<Drawback> {
     let mut risks = Vec::new();
     for drawback in &new.drawbacks {
-        let is_of_input =
-            matches!(drawback.concern, Concern::Lock | Concern::OddWeight | Concern::Location);
+        let is_of_input = matches!(
+            drawback.concern,
+            Concern::Lock | Concern::OddWeight | Concern::Location | Concern::Gone
+        );
         let is_risk = drawback.is_warning && !is_of_input && drawback.concern != Concern::Room;
         if is_risk || drawback.concern.is_loss() {
             risks.push(drawback.clone().without_proposals());

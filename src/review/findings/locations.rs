@@ -78,8 +78,12 @@ fn slips(
 ) -> Vec<Drawback> {
     let typed =
         [lacking_part(topology), added_and_drained(topology, drained), two_spellings(topology)];
-    let listed =
-        [placeholders(topology), missing_level(topology), misspelled_site(topology, has_bases)];
+    let listed = [
+        outdated(topology),
+        placeholders(topology),
+        missing_level(topology),
+        misspelled_site(topology, has_bases),
+    ];
     let typed = typed.into_iter().flatten();
     typed.chain(machines::slips(topology)).chain(listed.into_iter().flatten()).collect()
 }
@@ -131,6 +135,25 @@ fn added_and_drained(cluster: &Topology, drained: &[String]) -> Option<Drawback>
     let fact = format!("{} {verbs} no replicas", plural(added.len(), "added service"));
     let labels = added.iter().map(|service| Shown(service_label(service.address())));
     Some(Drawback::of_slip(Slip::AddedAndDrained, fact).because(first_few(labels, SHOWN_NAMES)))
+}
+
+/// A service that another source than the list has in a domain with other services.
+fn outdated(cluster: &Topology) -> Option<Drawback> {
+    let found = cluster.regrouped()?;
+    let source = if found.is_stored { "the rules" } else { "the namespace" };
+    let fact = format!(
+        "the list and {source} disagree about the {} of {}",
+        found.level,
+        Shown(&found.service)
+    );
+    let [listed, other] = found.locations.each_ref().map(ToString::to_string);
+    let reason =
+        format!("it is at {} in the list, and at {} in {source}", Shown(&listed), Shown(&other));
+    Some(
+        Drawback::of_slip(Slip::Outdated(found.level), fact)
+            .because(reason)
+            .with_names([&found.service]),
+    )
 }
 
 /// Domains with names such as `tbd`, unless all of their level have the same. Their services

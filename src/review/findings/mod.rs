@@ -58,6 +58,7 @@ impl Case<'_> {
             loads::peak(self.mapping, review),
             self.full_and_locked(review),
             weights::odd_weight(review),
+            self.gone(),
         ];
         drawbacks.extend(others.into_iter().flatten());
         drawbacks.extend_from_slice(self.location_warnings);
@@ -73,7 +74,7 @@ impl Case<'_> {
         }
         let names = first_few(gone.iter().map(|name| Shown(name)), 4);
         let text = format!("the rules name {names}, which the list of services lacks");
-        Some(Drawback::new(Concern::Gone, text).with_names(gone))
+        Some(Drawback::new(Concern::Gone, text).with_names(gone).mild_if(!self.shared.has_lapsed))
     }
 
     /// Adds the other drawbacks to the review of this case.
@@ -93,7 +94,6 @@ impl Case<'_> {
         notes.extend(self.empty_hosts(&review));
         notes.extend(self.refill());
         notes.extend(self.new_domains(&review));
-        notes.extend(self.gone());
         notes.extend(self.uneven_and_held(&review));
         review.drawbacks.extend(notes);
 

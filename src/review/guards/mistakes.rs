@@ -85,6 +85,13 @@ pub enum Mistake {
         /// How to write it, if it is nearly right.
         remedy: Option<String>,
     },
+    /// The rules have [locations](crate::files::RulesFile::location), but none for some services that can get
+    /// replicas, and whose listed ones lack levels. The plan holds them. Only a review finds this.
+    #[non_exhaustive]
+    NoLocation {
+        /// Their addresses, ascending.
+        services: Vec<String>,
+    },
     /// Some bases have no replica that is up. [`RebalanceOptions::dead`] says what to do.
     #[non_exhaustive]
     DeadBases {
@@ -133,6 +140,9 @@ impl fmt::Debug for Mistake {
             }
             Self::NoSize { services, cause, remedy } => {
                 debug_struct!(f, NoSize { services: Brief(services), cause, remedy })
+            }
+            Self::NoLocation { services } => {
+                debug_struct!(f, NoLocation { services: Brief(services) })
             }
             Self::DeadBases { bases } => debug_struct!(f, DeadBases { bases: Brief(bases) }),
             Self::HeldBase { base } => debug_struct!(f, HeldBase { base }),
@@ -316,6 +326,11 @@ impl Mistake {
                 plural(services.len(), "service"),
                 first_few(services.iter().map(|name| Shown(name)), SHOWN)
             ),
+            Self::NoLocation { services } => format!(
+                "the rules have no location for {} ({})",
+                plural(services.len(), "service"),
+                first_few(services.iter().map(|name| Shown(name)), SHOWN)
+            ),
             Self::UnknownServices { services, replicas, all, .. } => format!(
                 "{} of {} are on {} missing from the list ({})",
                 grouped(*replicas),
@@ -347,6 +362,9 @@ impl Mistake {
                 )
             }
             Self::MissingBases { .. } => "is it a truncated dump?".to_owned(),
+            Self::NoLocation { .. } => {
+                "the list lacks levels that all stored locations have".to_owned()
+            }
             Self::NoSize { cause, .. } => Shown(cause).to_string(),
             Self::UnknownServices { is_one_up: true, .. } => {
                 "the namespace lists one of them as up".to_owned()

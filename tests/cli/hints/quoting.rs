@@ -28,7 +28,7 @@ fn names_and_files_in_hints_are_one_word_each() {
     let mut command = meta0(&format!("decommission {cluster}"));
     let report = answer(command.args([host, "--plan", file]).current_dir(&folder), 0);
     assert_eq!(words(between(&report, "next: `meta0 plan run ", " --namespace")), [file]);
-    assert_eq!(words(between(&report, "`meta0 rules --drain ", " -o ")), [host]);
+    assert_eq!(words(between(&report, "rules.json --drain ", " -o ")), [host]);
 }
 
 #[test]

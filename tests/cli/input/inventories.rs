@@ -161,7 +161,7 @@ fn the_whole_column_decides_what_a_number_means() {
     }
     assert_rejected(list(["960", "1.920"]), "--weight-from gb", "1.92 or 1920");
     assert_rejected(list(["1.500", "3"]), "--weight-from gb", "1.5 or 1500");
-    assert_rejected(list(["7.680", "15.360"]), "--weight-from gb", "7.68 or 7680");
+    assert_rejected(list(["7.680", "15,360"]), "--weight-from gb", "7.68 or 7680");
     assert_rejected("address;host;max_load\na:1;a;5.000", "", "5 or 5000");
     // Nothing reads the column.
     report_of(&list(["960", "1.920"]), "");
@@ -184,7 +184,7 @@ fn a_rejection_names_its_cause() {
             "line 1 has no single column with the addresses",
         ),
         ("host,Type,address\na,X200,a:1", "such as a model, rename it"),
-        ("host,address,up\na,a:1,true\nb,b:1,maybe\nc,c:1,true", "line 3: "),
+        ("host,address,up\na,a:1,true\nb,b:1,maybe\nc,c:1,true", r#"line 3, column "up": "#),
         ("HOST  ADDRESS\na     a:1", "line 1 has only spaces"),
     ] {
         assert_rejected(list, "", words);

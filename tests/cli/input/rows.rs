@@ -299,7 +299,11 @@ fn rows_that_are_in_doubt_are_rejected() {
     ] {
         assert_rejected(list, "", words);
     }
-    assert_rejected("address;location;tb\na:1;h.d;1,000\n", "--weight-from tb", "without a comma");
+    assert_rejected(
+        "address;location;tb\na:1;h.d;1,000\nb:1;h.e;2\n",
+        "--weight-from tb",
+        "without a comma",
+    );
     assert_rejected(
         b"address,location\na:1,Z\xFCrich.r.h.d\n",
         "",

@@ -76,9 +76,9 @@ fn the_next_rebalance_is_to_drain_what_was_emptied() {
     let notes = run(decommission)["notes"].clone();
     let note = notes.as_array().unwrap().iter().find(|note| note["about"] == "drain").unwrap();
     let store = note["hint"].as_str().unwrap().split('`').nth(1).unwrap();
-    assert_eq!(store, "meta0 rules --drain a:1 --drain r1.h1.d2 -o drained.json");
-    answer(meta0(store.strip_prefix("meta0 ").unwrap()).current_dir(&folder), 0);
-    let report = run(&format!("{decommission} --rules drained.json"));
+    assert_eq!(store, "meta0 rules --rules rules.json --drain a:1 --drain r1.h1.d2 -o rules.json");
+    meta0(store.strip_prefix("meta0 ").unwrap()).current_dir(&folder).assert().code(0);
+    let report = run(&format!("{decommission} --rules rules.json"));
     let notes = report["notes"].as_array().cloned().unwrap_or_default();
     assert!(notes.iter().all(|note| note["about"] != "drain"), "{report}");
 }

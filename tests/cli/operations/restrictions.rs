@@ -121,8 +121,8 @@ fn the_json_of_a_plan_key_by_key() {
              \"obstacle\":null}}],\"advice\":[],\
              \"notes\":[{{\"severity\":\"note\",\"about\":\"empty_host\",\"text\":\"{empty}\"}},\
          {{\"severity\":\"note\",\"about\":\"drain\",\"text\":\
-             \"the next plan fills b:1 again\",\"hint\":\"`meta0 rules --drain b:1 -o drained.json` \
-             stores the drain; then add --rules drained.json to each command\"}}]}}\n",
+             \"the next plan fills b:1 again\",\"hint\":\"`meta0 rules --rules rules.json --drain b:1 -o rules.json` \
+             stores the drain; then add --rules rules.json to each command\"}}]}}\n",
         )
     );
     let still = run("rebalance");

@@ -8,4 +8,5 @@ mod retired;
 mod sites;
 mod sizes;
 mod spread;
+mod spreadsheet;
 mod weights;

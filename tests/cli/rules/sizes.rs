@@ -40,6 +40,12 @@ impl Folder {
         complaint(meta0(command).current_dir(&self.0), 2)
     }
 
+    #[track_caller]
+    fn store(&self, options: &str) {
+        let notes = complaint(meta0(&format!("rules {options}")).current_dir(&self.0), 0);
+        assert!(!notes.contains("warning"), "{notes}");
+    }
+
     fn stored_sizes(&self) -> Value {
         let rules = fs::read(self.0.path().join("r")).unwrap();
         serde_json::from_slice::<Value>(&rules).unwrap()["size"].take()
@@ -55,21 +61,21 @@ fn the_hint_of_a_written_mapping_stores_its_sizes() {
     let report = folder.answer(bootstrap, 0);
     let (_, hint) = report.split_once("`meta0 rules ").unwrap();
     let (options, _) = hint.split_once('`').unwrap();
-    folder.answer(&format!("rules {options}"), 0);
-    assert!(!folder.answer(&format!("{bootstrap} --rules sizes.json"), 0).contains("meta0 rules"));
+    folder.store(options);
+    assert!(!folder.answer(&format!("{bootstrap} --rules rules.json"), 0).contains("meta0 rules"));
 
     folder.write("s", &sheet("note", &[""; 4]));
     folder.answer(&format!("check {FILES}"), 1);
-    assert!(folder.answer(&format!("check {FILES} --rules sizes.json"), 0).starts_with("OK: "));
+    assert!(folder.answer(&format!("check {FILES} --rules rules.json"), 0).starts_with("OK: "));
 }
 
 #[test]
 fn stored_sizes_are_brought_up_to_date() {
     let folder = Folder::new(&sheet("size", &["960 GB", "4 TB", "4 TB"]));
-    folder.answer("rules --services s -o r", 0);
+    folder.store("--services s -o r");
     assert_eq!(folder.stored_sizes(), json!({"a:1": "0.96 TB", "b:1": "4 TB", "c:1": "4 TB"}));
     folder.write("s", &sheet("size_tb", &["8", "4", "4", "2"]));
-    folder.answer("rules --rules r --services s -o r", 0);
+    folder.store("--rules r --services s -o r");
     assert_eq!(
         folder.stored_sizes(),
         json!({"a:1": "8 TB", "b:1": "4 TB", "c:1": "4 TB", "d:1": "2 TB"})
@@ -79,7 +85,7 @@ fn stored_sizes_are_brought_up_to_date() {
 #[test]
 fn a_new_service_beside_stored_sizes_is_a_warning() {
     let folder = Folder::new(&sheet("size_tb", &["16"; 3]));
-    folder.answer("rules --services s --digits 1 -o r", 0);
+    folder.store("--services s --digits 1 -o r");
     folder.write("s", &sheet("note", &[""; 4]));
     let report = folder.answer(&format!("rebalance {FILES} --rules r --strict"), 1);
     assert!(report.contains("no size for 1 service") && report.contains("12 moves"), "{report}");

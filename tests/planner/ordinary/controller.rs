@@ -317,7 +317,7 @@ impl Life {
             Event::Drain => self.controller.rules.drained.extend(names),
             Event::PutLock => self.edit(host.clone(), |service| service.with_put_locked(true)),
             Event::Death | Event::Reboot => {
-                self.edit(host.clone(), |service| service.with_up(false))
+                self.edit(host.clone(), |service| service.with_up(false));
             }
         }
         host

@@ -1,6 +1,7 @@
 //! Where replicas belong: fair shares, and the rules that all operations obey.
 
 mod bare_caps;
+mod full_disks;
 mod max_load;
 mod put_locked;
 mod remedy;

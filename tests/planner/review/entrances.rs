@@ -51,7 +51,8 @@ impl Input {
 
         let mut rules = json!({});
         let mut happens = || rng.random_ratio(1, 5);
-        if happens() {
+        let is_retired = happens();
+        if is_retired {
             // The mapping in memory still has the name of this service.
             let drain = RebalanceOptions::new(Rules::new(replicas).unwrap()).drain(["s7"]);
             mapping =

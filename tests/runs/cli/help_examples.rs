@@ -48,10 +48,10 @@ fn run(folder: &Path, command: &str) {
     program.env("META0_RULES", depth::pick("small.json", ""));
     let output = program.current_dir(folder).output().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        matches!(output.status.code(), Some(0 | 1)) && errors.is_empty(),
-        "{command}: {errors}"
-    );
+    // Storing a list says what it changes.
+    let is_quiet = errors.is_empty()
+        || (command.starts_with("rules") && errors.lines().all(|line| line.starts_with("note: ")));
+    assert!(matches!(output.status.code(), Some(0 | 1)) && is_quiet, "{command}: {errors}");
     if !file.starts_with('~') {
         fs::write(folder.join(file), output.stdout).unwrap();
     }

@@ -152,7 +152,12 @@ impl Namespace {
             let (address, is_up) = (&host.address, self.seems_up(id));
             let (comma, score) = (if text.len() == 1 { "" } else { "," }, 100 * u8::from(is_up));
             write!(text, r#"{comma}{{"addr":"{address}","score":{score},"#).unwrap();
-            write!(text, r#""tags":{{"tag.loc":"h{id}.v0","tag.up":{is_up}}}}}"#).unwrap();
+            text.push_str(r#""tags":{"#);
+            if request.parameter("full").is_some() {
+                write!(text, r#""stat.space":{},"#, host.free_space).unwrap();
+            }
+            let name = host.name.map_or_else(|| format!("h{id}"), str::to_owned);
+            write!(text, r#""tag.loc":"{name}.v0","tag.up":{is_up}}}}}"#).unwrap();
         }
         Reply::new(200, text + "]")
     }

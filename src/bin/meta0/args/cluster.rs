@@ -8,7 +8,7 @@ use crate::cluster::planned::Added;
 use crate::cluster::topology::{find_service, takes_replicas};
 use crate::cluster::warnings::location_warnings;
 use crate::failure::Failure;
-use crate::input::{ANY_LOCATIONS, Input};
+use crate::input::{ANY_LOCATIONS, Input, READING};
 use crate::text::note::{About, Note};
 use crate::text::words::{agree, first_names};
 
@@ -26,6 +26,10 @@ pub(crate) struct Cluster {
     pub(crate) is_host_option_unused: bool,
     /// The column or tag with the sizes, or the words for those of the rules.
     pub(crate) weight_source: Option<String>,
+    /// The sources of the weights that count, if sizes are among them.
+    pub(crate) weight_credit: Option<String>,
+    /// The keys of the list that are named like sizes, and give no weights.
+    pub(crate) ignored_size_keys: Vec<String>,
     /// The columns of the list that have different sizes, and are not its weights.
     pub(crate) size_columns: Vec<String>,
     /// The services with the sizes of the list and the rules file, if --weight may resize some.
@@ -46,6 +50,8 @@ impl Cluster {
             notes: Vec::new(),
             is_host_option_unused: false,
             weight_source: None,
+            weight_credit: None,
+            ignored_size_keys: Vec::new(),
             size_columns: Vec::new(),
             unresized: None,
             obsolete: None,
@@ -68,7 +74,7 @@ impl Input {
         states: Option<&Self>,
     ) -> Result<(Topology, Vec<Note>), Failure> {
         let mut cluster = self.read_cluster(ANY_LOCATIONS, states)?;
-        cluster.notes.retain(|note| note.about != UNIT);
+        cluster.notes.retain(|note| note.about != UNIT && note.about != About::Other(READING));
         Ok((cluster.topology.without_sizes(), cluster.notes))
     }
 
@@ -80,6 +86,8 @@ impl Input {
     ) -> Result<Cluster, Failure> {
         let (services, mut facts) = self.read_list(options)?;
         let weight_source = services.size_key().map(str::to_owned);
+        let ignored_size_keys = services.ignored_size_keys().to_vec();
+        let weights = if services.weights_among_sizes() > 0 { " and weight" } else { "" };
         let mut topology = Topology::new(services).map_err(|error| self.failure(&error))?;
         if facts.has_skipped_rows {
             topology = topology.with_skipped_rows();
@@ -108,7 +116,8 @@ impl Input {
             topology,
             notes: facts.notes,
             is_host_option_unused,
-            weight_source,
+            weight_source: weight_source.map(|key| key + weights),
+            ignored_size_keys,
             size_columns: facts.size_columns,
             ..Cluster::without_list()
         })

@@ -17,7 +17,7 @@ use crate::cluster::topology::has_level;
 use crate::failure::Failure;
 use crate::live::running::{SETTLE, STOP_FOR_REPAIR};
 use crate::text::note::{About, Note};
-use crate::text::words::quoted_option;
+use crate::text::words::{quoted_option, repeated_option};
 
 /// Where users find the digits of a namespace.
 pub(crate) const DIGITS: &str =
@@ -239,6 +239,12 @@ impl Inspector<'_> {
                     .hint(format!("or give the size as an option: {option}"))
                     .hint("if the column has no sizes of disks, rename it")
             }
+            Mistake::NoLocation { services, .. } => mistake_note(Concern::Location, mistake)
+                .hint("add them to your list, and store it again with `meta0 rules --services`")
+                .hint(format!(
+                    "until then, {} gives them no replicas",
+                    repeated_option("--hold", services)
+                )),
             Mistake::OtherReplicas { replicas, bases, all, .. } => {
                 let default = Rules::default().replicas();
                 let mut note =

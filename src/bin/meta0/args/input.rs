@@ -196,12 +196,19 @@ impl ClusterArgs {
 
     /// Reads the cluster, changed by --add and --down. Planned services need no list.
     pub(crate) fn read(&self, rules: &RuleArgs) -> Result<Cluster, Failure> {
-        let cluster = if self.list.services.is_none() && self.has_added() {
+        let mut cluster = if self.list.services.is_none() && self.has_added() {
             Cluster::without_list()
         } else {
             self.services()?
                 .read_cluster(rules.merged.list_options(), rules.live.states.as_ref())?
         };
+        cluster.topology = rules.merged.located(&cluster.topology);
+        cluster.notes.extend(rules.live.lacks_stats.then(|| {
+            Note::new(
+                "list",
+                "the namespace gave no statistics, so nearly full disks are not known",
+            )
+        }));
         let added = rules.planned(&cluster.topology, &self.what_if.add);
         let added = added.map_err(|error| error.prefixed(PLANNED))?;
         let topology = self.what_if.apply(cluster.topology, &added)?;

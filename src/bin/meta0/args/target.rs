@@ -3,8 +3,8 @@
 use clap::{Args, ValueHint};
 
 use super::file;
-use super::rules::RuleArgs;
-use crate::failure::Failure;
+use super::rules::{RuleArgs, only_rules_file};
+use crate::failure::{Failure, Kind};
 use crate::input::Input;
 use crate::live::NamespaceArgs;
 
@@ -20,7 +20,7 @@ pub(crate) struct TargetArgs {
 
     /// Rules file that names the namespace and its proxies [default: `$META0_RULES`]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, value_parser = file())]
-    rules: Option<Input>,
+    rules: Vec<Input>,
 }
 
 impl TargetArgs {
@@ -31,9 +31,11 @@ impl TargetArgs {
 
     /// The rules of the file, with the namespace of the arguments.
     pub(crate) fn read_rules(&self) -> Result<RuleArgs, Failure> {
-        let mut rules = RuleArgs::of_namespace(self.rules.clone(), self.live.clone());
+        let file =
+            only_rules_file(&self.rules).map_err(|text| Failure::new(text).of_kind(Kind::Usage))?;
+        let mut rules = RuleArgs::of_namespace(file, self.live.clone());
         // With --proxy, the rules file of `META0_RULES` is ignored.
-        if self.rules.is_some() || self.live.proxy.is_empty() {
+        if !self.rules.is_empty() || self.live.proxy.is_empty() {
             rules.read_file()?;
         }
         Ok(rules)

@@ -33,6 +33,9 @@ pub(crate) fn slip_remedy(warning: &Drawback, cluster: &Topology) -> String {
                 "write the real {level} of these services. Until then, it can get several replicas of a base"
             )
         }
+        Some(Slip::Outdated(_)) => {
+            "correct the location that is outdated. `meta0 rules --services` stores a corrected list".to_owned()
+        }
         Some(Slip::MisspelledSite { small, large }) => {
             format!("if so, replace {small} by {large} in its locations")
         }

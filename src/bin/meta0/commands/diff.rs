@@ -93,6 +93,7 @@ impl DiffArgs {
         reject_shared_stdin(&self.inputs())?;
         let list = self.services.as_ref().map(|list| list.read_topology(None)).transpose()?;
         let (cluster, list_notes) = list.unzip();
+        let cluster = cluster.map(|cluster| self.rules.merged.located(&cluster));
         let mut old = self.old.read_mapping(self.rules.digits(), cluster.as_ref())?;
         let mut new = self.new.read_mapping(self.rules.digits(), cluster.as_ref())?;
         if self.rules.merged.digits.is_none() {

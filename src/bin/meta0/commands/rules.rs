@@ -7,14 +7,15 @@ use meta0::files::RulesFile;
 use meta0::input::ListOptions;
 use serde_json::{Value, json};
 
-use crate::args::{RuleArgs, longer_name_note, name, order, removed_note};
+use crate::args::{RuleArgs, default_rules_file, longer_name_note, name, order, removed_note};
 use crate::failure::Failure;
-use crate::input::{ANY_LOCATIONS, Input};
+use crate::input::{ANY_LOCATIONS, FileKind, Input, READING};
 use crate::live::Proxy;
+use crate::notes::stored::{change_notes, ended_note};
 use crate::output::{Output, Staged, is_quiet, print_text, reject_overwrites};
 use crate::report::Verdict;
 use crate::system::terminal::wrap;
-use crate::text::note::{Note, Role, to_text};
+use crate::text::note::{About, Note, Role, to_text};
 use crate::text::words::quoted_option;
 
 const EVERYDAY: &str = "rules namespace proxy services digits replicas min-dist level degradation at-most \
@@ -25,8 +26,8 @@ Example: keep the rules of a namespace with a drained rack, then use them:
   meta0 rules --drain par1.r01 -o rules.json
   meta0 rebalance --services services.json --mapping mapping.json --rules rules.json
 
-Example: store the sizes of the disks, which the namespace's own list lacks:
-  meta0 rules --services services.csv -o sizes.json
+Example: store the sizes and locations that the namespace's own list lacks:
+  meta0 rules --rules rules.json --services services.csv -o rules.json
 
 Example: add a drained host to that file:
   meta0 rules --rules rules.json --drain par1.r02.h01 -o rules.json
@@ -45,7 +46,7 @@ pub(crate) struct RulesArgs {
     #[command(flatten)]
     rules: RuleArgs,
 
-    /// List of services with sizes, which replace the stored ones; - is standard input
+    /// List of services whose sizes and locations replace the stored ones; - is standard input
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     services: Option<Input>,
 
@@ -54,7 +55,7 @@ pub(crate) struct RulesArgs {
     #[arg(long, value_name = "NAME", value_parser = name())]
     remove: Vec<String>,
 
-    /// Write the file instead of printing it. It can be the same file as --rules
+    /// Write the file instead of printing it. It can be the same file as --rules, which then need not exist yet
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, default_value = "-")]
     #[arg(hide_default_value = true)]
     output: Output,
@@ -65,14 +66,22 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
         &[("--services", args.services.as_ref())],
         &[("--output", Some(&args.output))],
     )?;
-    args.rules.read_file_without(&args.remove)?;
+    // So one command both starts a file and adds to it. If another file is in use, the folder is likely wrong.
+    let is_new = matches!((&args.rules.file, &args.output), (Some(Input::File(old)), Output::File(new))
+        if old == new && !new.exists() && default_rules_file().is_none());
+    if is_new && args.remove.is_empty() {
+        args.rules.typed.check_limits()?;
+    } else {
+        args.rules.read_file_without(&args.remove)?;
+    }
     if !args.remove.is_empty() && args.rules.file.is_none() {
         return Err(Failure::new("--remove needs a rules file").hint("add --rules FILE"));
     }
     // Reports invalid rules and bases now, not when the file is used.
     args.rules.validate()?;
     args.rules.merged.bases(args.rules.digits()).map_err(|error| args.rules.traced(error))?;
-    let mut notes = args.store_sizes()?;
+    let mut notes = args.store_list()?;
+    notes.extend(is_new.then(|| Note::new("created", "the file of --rules is new")));
     if args.rules.live.timeout.is_some() {
         let text = "a rules file can't store --timeout";
         notes.push(Note::with_hint("no_effect", text, "give --timeout to each command"));
@@ -83,7 +92,7 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
     }
 
     // The note about dropped values reads the old file, so it comes before the new file.
-    notes.extend(args.dropped_note());
+    notes.extend(args.changes());
     let mut file = Staged::default();
     file.add("rules", Some(&args.output), |out| out.write_all(args.rules.to_text().as_bytes()))?;
     file.commit()?;
@@ -94,18 +103,44 @@ pub(crate) fn run(mut args: RulesArgs) -> Result<Verdict, Failure> {
 }
 
 impl RulesArgs {
-    /// Takes the sizes of --services, and returns the notes about this list.
-    fn store_sizes(&mut self) -> Result<Vec<Note>, Failure> {
+    /// Takes the sizes and the locations of --services, and returns the notes about this list.
+    fn store_list(&mut self) -> Result<Vec<Note>, Failure> {
         let Some(list) = &self.services else { return Ok(Vec::new()) };
-        let weight_from = self.rules.merged.weight_from.as_deref();
-        let cluster = list.read_cluster(ListOptions { weight_from, ..ANY_LOCATIONS }, None)?;
-        let stored = self.rules.merged.store_sizes(&cluster.topology);
-        stored
-            .map_err(|error| Failure::from(self.rules.traced(error)).prefixed(&list.to_string()))?;
+        let old = self.rules.merged.clone();
+        let text = list.buffered(FileKind::SERVICES)?;
+        // A list of sizes needs no locations.
+        let any_locations =
+            ListOptions { weight_from: old.weight_from.as_deref(), ..ANY_LOCATIONS };
+        let cluster = text
+            .read_cluster(old.list_options(), None)
+            .or_else(|_| text.read_cluster(any_locations, None))?;
 
-        // The locations don't matter here, but a skipped line or an ignored column may.
+        let rules = &mut self.rules;
+        rules.merged.store_locations(&cluster.topology);
+        let stored = rules.merged.store_sizes(&rules.merged.located(&cluster.topology));
+        stored.map_err(|error| Failure::from(rules.traced(error)).prefixed(&list.to_string()))?;
+        rules.merged.weight.extend(rules.typed.weight.clone());
+
         let mut notes = cluster.notes;
+        for note in notes.iter_mut().filter(|note| note.about == About::Other(READING)) {
+            note.role = Role::Finding;
+        }
         notes.retain(|note| note.role == Role::Finding);
+        notes.extend(ended_note(&old, &rules.merged));
+        let has_unit = |file: &RulesFile| file.size.values().any(|size| size.unit.is_some());
+        let replaces_sizes =
+            !cluster.ignored_size_keys.is_empty() || (has_unit(&old) && !has_unit(&rules.merged));
+        if replaces_sizes && cluster.weight_source.is_none() && cluster.topology.has_weights() {
+            let text = format!("the weights of {list} are stored in place of sizes");
+            notes.push(
+                Note::with_hint(
+                    "sizes",
+                    text,
+                    "if they mean something else, rename their column, and repeat this",
+                )
+                .warning(),
+            );
+        }
         if cluster.topology.sizes().is_empty() {
             let hints = cluster.size_columns.iter().map(|column| {
                 format!(
@@ -114,7 +149,11 @@ impl RulesArgs {
                 )
             });
             let note = Note::new("no_effect", format!("{list} has no sizes to store")).hints(hints);
-            notes.push(note.hint("name the column with the sizes of the disks size").warning());
+            let note = note.hint("name the column with the sizes of the disks size");
+            let is_useless = rules.merged.location.is_empty()
+                || !cluster.size_columns.is_empty()
+                || !old.size.is_empty();
+            notes.push(if is_useless { note.warning() } else { note });
         }
         if cluster.topology.services().iter().any(|service| service.max_load().is_some()) {
             let text = format!("the maximum loads of {list} are not stored");
@@ -123,24 +162,39 @@ impl RulesArgs {
         Ok(notes)
     }
 
-    /// A note about the values that the new file lacks, although --remove doesn't name them.
-    fn dropped_note(&self) -> Option<Note> {
-        if let Some(loaded) = &self.rules.loaded {
-            let mut old = RulesFile::default();
-            old.proxies.clone_from(&loaded.stored.proxies);
-            old.size.clone_from(&loaded.stored.size);
-            let hint = "an option replaces the whole list. To keep these values, name them too: \
-                        proxies as in A,B, and sizes in the file of --services";
-            return self.dropped_from(old, hint);
-        }
-
-        let Output::File(path) = &self.output else { return None };
-        if !path.is_file() {
-            return None;
-        }
-        let overwritten = RuleArgs::read(&Input::File(path.clone())).ok()?;
-        let hint = "-o replaces a file. To change a file, name it with --rules too";
-        self.dropped_from(overwritten.to_file(), hint)
+    /// The notes about the services that change, and about the values that the new file lacks, although --remove
+    /// doesn't name them.
+    fn changes(&self) -> Vec<Note> {
+        let (mut old, hint) = match (&self.rules.loaded, &self.output) {
+            (Some(loaded), _) => {
+                let mut old = RulesFile::default();
+                old.proxies.clone_from(&loaded.stored.proxies);
+                old.size.clone_from(&loaded.stored.size);
+                old.location.clone_from(&loaded.stored.location);
+                (
+                    old,
+                    "--proxy replaces the whole list. To keep these proxies, name them too, as in A,B",
+                )
+            }
+            (None, output) => {
+                let file = if let Output::File(path) = output
+                    && path.is_file()
+                {
+                    Some(Input::File(path.clone()))
+                } else {
+                    None
+                };
+                let old = file
+                    .and_then(|file| RuleArgs::read(&file).ok())
+                    .map_or_default(|old| old.to_file());
+                (old, "-o replaces a file. To change a file, name it with --rules too")
+            }
+        };
+        let mut notes = change_notes(&old, &self.rules.merged);
+        old.size.clear();
+        old.location.clear();
+        notes.extend(self.dropped_from(old, hint));
+        notes
     }
 
     /// A note about the values of the `old` file that the new file lacks.

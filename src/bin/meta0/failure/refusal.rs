@@ -10,7 +10,7 @@ use meta0::{DecommissionError, Level, RebalanceError, Service, Topology};
 use super::Failure;
 use super::advice::{GivenLimits, Wording, drain_instead, too_low};
 use crate::cluster::locations::{level_remedy, location_as_cause};
-use crate::cluster::states::down_text;
+use crate::cluster::states::{down_text, space_note};
 use crate::cluster::topology::with_own_domains;
 use crate::cluster::warnings::short_location_as_cause;
 use crate::text::note::{Hint, Note};
@@ -34,7 +34,7 @@ impl Failure {
         let remedies: Vec<_> =
             refusal.remedies().into_iter().map(|advice| wording.remedy(advice)).collect();
 
-        match &refusal.error {
+        let failure = match &refusal.error {
             ReviewError::Operation(
                 Rebalance(RebalanceError::Unsatisfiable(proof))
                 | Decommission(DecommissionError::Unsatisfiable(proof)),
@@ -60,7 +60,8 @@ impl Failure {
             }
             ReviewError::Input(error) => error.clone().into(),
             error => Self::because("no plan", error).hints(remedies),
-        }
+        };
+        failure.with_list_warnings(space_note(cluster).map(Note::warning).as_slice())
     }
 }
 

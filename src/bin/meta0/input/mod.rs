@@ -20,7 +20,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde_path_to_error::Segment;
 
 pub(crate) use self::kind::FileKind;
-pub(crate) use self::services::ANY_LOCATIONS;
+pub(crate) use self::services::{ANY_LOCATIONS, READING};
 use crate::failure::{Failure, Kind};
 use crate::text::words::{escaped, grouped};
 

@@ -3,11 +3,11 @@
 use meta0::input::{Limit, ListOptions, ServiceList, ServiceListError};
 use meta0::{MissingLocation, Service};
 
-use super::rows::{self, Facts, RowsError};
+use super::rows::{self, Facts, RENAME, RowsError};
 use super::{DAMAGED, FileKind, Input, SAVE_AS_UTF8, first_line_remark, shortened};
 use crate::failure::{Failure, Kind};
 use crate::text::note::Note;
-use crate::text::words::{first_names, grouped, plural};
+use crate::text::words::{agree, first_names, grouped, plural};
 
 /// The options of a command that needs neither locations nor sizes.
 pub(crate) const ANY_LOCATIONS: ListOptions<'_> = ListOptions {
@@ -15,6 +15,9 @@ pub(crate) const ANY_LOCATIONS: ListOptions<'_> = ListOptions {
     weight_from: None,
     awaits_rules: true,
 };
+
+/// The subject of the fact about sizes with two readings.
+pub(crate) const READING: &str = "numbers";
 
 impl Input {
     /// The services of a list, and further facts about it.
@@ -63,14 +66,16 @@ impl Input {
         let failure = match rows::read(text, options) {
             Ok(Some(rows)) => return Ok(rows),
             Err(RowsError::Line { number, what, hint }) => {
-                Failure::new(format!("{} {what}", place(number))).hint(hint)
+                Failure::new(format!("{} {what}", place(number))).hints(hint.lines())
             }
-            Err(RowsError::Service(number, error)) => {
-                Failure::because(place(number), &error).hints(hint_for(&error).lines())
+            Err(RowsError::Service(number, column, error)) => {
+                let place = place(number)
+                    + &column.as_ref().map_or_default(|name| format!(", column {name}"));
+                Failure::because(place, &error)
+                    .hints(hint_for(&error).lines().chain(column.map(|_| RENAME)))
             }
-            Err(RowsError::Number(error)) => {
-                Failure::new(format!("{self}, {}", error.reason)).hints(error.hint)
-            }
+            Err(RowsError::Number(error)) => Failure::new(format!("{self}, {}", error.reason))
+                .hints(error.hint.as_deref().into_iter().chain([RENAME])),
             Ok(None) if text.trim().is_empty() || text.trim_start().starts_with(['[', '{']) => {
                 self.invalid(FileKind::SERVICES, text, not_json)
             }
@@ -142,6 +147,19 @@ fn list_notes(list: &ServiceList) -> Vec<Note> {
         let services = plural(list.without_score(), "service");
         notes.push(Note::new("list", format!("{services} without a score, which counts as 0")));
     }
+    if list.weights_among_sizes() > 0 {
+        let subject = agree(list.weights_among_sizes(), "service has", "services have");
+        let text =
+            format!("{subject} a weight, which counts as the size, in the unit of the other sizes");
+        notes.push(Note::with_hint(
+            "sizes",
+            text,
+            "if the weights mean something else, rename their column",
+        ));
+    }
+    notes.extend(list.reading().map(|(text, size)| {
+        Note::fact(READING, format!("{:?} is read as {size}", shortened(text)))
+    }));
     if list.passed_over() > 0 {
         let services = plural(list.passed_over(), "service");
         let text = format!("{services} of other types in the list, ignored: {}", other_types(list));

@@ -78,6 +78,10 @@ pub(crate) struct NamespaceArgs {
     #[arg(skip)]
     pub(crate) has_given_services: bool,
 
+    /// Whether the namespace has listed its services only without statistics.
+    #[arg(skip)]
+    pub(crate) lacks_stats: bool,
+
     /// The list of the namespace, if it says which services of a file are down or locked.
     #[arg(skip)]
     pub(crate) states: Option<Input>,

@@ -4,3 +4,4 @@ pub(crate) mod holds;
 pub(crate) mod plan;
 pub(crate) mod services;
 pub(crate) mod sizes;
+pub(crate) mod stored;

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
-use std::path::Path;
 
 use meta0::files::Setup;
 use meta0::input::Naming;
@@ -11,7 +10,7 @@ use meta0::{Level, Service, Topology};
 
 use crate::failure::advice::{Wording, priced_hint, unlock_command};
 use crate::text::note::{About, Hint, Note};
-use crate::text::words::{first_n, fitting, quoted_option, quoted_path, repeated_option};
+use crate::text::words::{first_n, fitting, quoted_option};
 
 /// A drawback without a hint.
 pub(crate) fn plain_note(drawback: &Drawback) -> Note {
@@ -79,20 +78,6 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: &Wording<'_>
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
         (concern, None) => general_hint(concern).map(Hint::from),
-    }
-}
-
-/// The command that stores a drain in the rules `file`. The option `--drain` lasts only for one
-/// command.
-pub(crate) fn store_drain_hint(names: &[String], file: Option<&Path>) -> String {
-    let drain = repeated_option("--drain", names);
-    match file.map(quoted_path) {
-        Some(file) => format!("`meta0 rules --rules {file} {drain} -o {file}` stores the drain"),
-        // A file with a usual name, such as rules.json, may exist, and -o would replace it.
-        None => format!(
-            "`meta0 rules {drain} -o drained.json` stores the drain; then add --rules drained.json \
-             to each command"
-        ),
     }
 }
 

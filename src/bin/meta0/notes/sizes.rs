@@ -5,7 +5,7 @@ use std::num::NonZeroU64;
 use meta0::review::Concern;
 use meta0::{Service, Topology};
 
-use crate::args::{Cluster, RuleArgs, RulesSource};
+use crate::args::{Cluster, RuleArgs};
 use crate::input::Input;
 use crate::text::note::Note;
 use crate::text::words::{quoted_option, quoted_path};
@@ -57,18 +57,5 @@ pub(crate) fn unstored_sizes_note(
     let text = format!("the rules lack the sizes of {list}");
     let note =
         Note::new("sizes", text).because("a plan from the namespace's own list would undo them");
-    Some(note.hint(store_sizes_hint(&options, rules)))
-}
-
-/// The command that stores the sizes of a list. `list` is its name, with any further options.
-pub(crate) fn store_sizes_hint(list: &str, rules: &RuleArgs) -> String {
-    match rules.loaded.as_ref().and_then(RulesSource::path).map(quoted_path) {
-        Some(file) => {
-            format!("`meta0 rules --rules {file} --services {list} -o {file}` stores the sizes")
-        }
-        // A file with a usual name, such as rules.json, may exist, and -o would replace it.
-        None => format!(
-            "`meta0 rules --services {list} -o sizes.json` stores them for --rules sizes.json"
-        ),
-    }
+    Some(note.hint(rules.storing_hint(&format!("--services {options}"), "the sizes")))
 }

@@ -198,7 +198,7 @@ impl<'a> PlanContext<'a> {
             let list = self.input.cluster.services().ok();
             notes.extend(list.and_then(|list| unstored_sizes_note(&self.cluster, list, rule_args)));
         }
-        let weight_source = self.cluster.weight_source.as_deref();
+        let weight_source = self.cluster.weight_credit.as_deref();
         let is_strict = self.args.strict && !review.is_repair();
         Assessment { notes, weight_source, warnings: &self.warnings, is_strict, ..assessment }
     }

@@ -4,7 +4,8 @@
 use std::path::Path;
 use std::{env, fs};
 
-use meta0::{MissingLocation, PrefixMapping, read_services};
+use itertools::Itertools;
+use meta0::PrefixMapping;
 
 use super::{LINK_TIME, Lab};
 use crate::cli::confirmed;
@@ -16,6 +17,9 @@ use crate::program::isolated;
 /// The services, whose hosts are `h0` to `h5`.
 const SERVICES: [&str; 6] =
     ["10.0.1.0:1", "10.0.1.1:1", "10.0.1.2:1", "10.0.1.3:1", "10.0.1.4:1", "10.0.1.5:1"];
+
+/// The host whose disk fills up.
+const FULL: usize = 4;
 
 fn page() -> String {
     read("docs/daily.md")
@@ -44,15 +48,28 @@ impl Lab {
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     }
 
-    /// Writes the first services as CSV. Every other disk is twice as large.
-    fn write_spreadsheet(&self, count: usize) {
-        let list = self.send("GET", "conscience/list?type=meta1", "");
-        let list = read_services(list, MissingLocation::Refuse).unwrap();
-        let mut rows = vec!["address,location,size_tb".to_owned()];
-        for (service, size) in list.services().iter().zip([4, 8].iter().cycle()).take(count) {
-            rows.push(format!("{},{},{size}", service.address(), service.location()));
+    /// Writes the first services as CSV. Unlike the namespace, it knows that every other host is in another rack.
+    fn write_spreadsheet(&self, sizes: &[usize]) {
+        let row = |(host, size)| format!("{},r{}.h{host}.v0,{size}\n", SERVICES[host], host % 2);
+        let rows = sizes.iter().enumerate().map(row).join("");
+        self.write("services.csv", &format!("address,location,size_tb\n{rows}"));
+    }
+
+    /// Asserts what a report promises if it calls the mapping valid and balanced, by the spreadsheet alone.
+    fn recount(&self, sizes: &[usize], step: &str) {
+        let rack = |name| SERVICES.iter().position(|&service| service == name).unwrap() % 2;
+        for (base, row) in &self.server.namespace().mapping() {
+            assert!(!row.map(rack).all_equal(), "{step}: {base} is in one rack");
         }
-        self.write("services.csv", &rows.join("\n"));
+        // A service with no base is drained or down, and one with all has no room for more.
+        let loads = (0..sizes.len())
+            .filter(|&host| host != FULL)
+            .map(|host| (host, self.load_of(SERVICES[host])));
+        let free = loads.filter(|(_, load)| (1..16).contains(load)).collect_vec();
+        for [&(a, load_a), &(b, load_b)] in free.iter().array_combinations() {
+            let is_even = (load_a * sizes[b]).abs_diff(load_b * sizes[a]) < sizes[a] + sizes[b];
+            assert!(a % 2 != b % 2 || is_even, "{step}: {free:?}");
+        }
     }
 
     fn load_of(&self, service: &str) -> usize {
@@ -65,12 +82,17 @@ impl Lab {
 fn the_daily_jobs_work_in_their_order() {
     let mut namespace =
         Namespace::new(SERVICES, &PrefixMapping::new(digits(1)), Settings::default());
-    namespace.stop("10.0.1.4:1");
-    namespace.stop("10.0.1.5:1");
+    for later in &SERVICES[4..] {
+        namespace.stop(later);
+        let id = namespace.id(later);
+        namespace.deregister(id);
+    }
     let lab =
         Lab { server: Server::start(namespace, LINK_TIME), folder: tempfile::tempdir().unwrap() };
     lab.server.namespace().settings.lists_all_prefixes = depth::is_deep();
-    lab.write_spreadsheet(4);
+    let mut sizes = vec![4, 8, 4, 8];
+    lab.write_spreadsheet(&sizes);
+    let mut load_when_full = None;
     let (mut exports, mut loads) = (String::new(), Vec::new());
     for section in page().split("\n## ").skip(1) {
         let title = section.lines().next().unwrap();
@@ -85,7 +107,9 @@ fn the_daily_jobs_work_in_their_order() {
                 assert_eq!([lab.load_of(SERVICES[0]), lab.load_of(SERVICES[1])], [8, 16]);
             }
             "Move bases to new services" => {
-                lab.write_spreadsheet(6);
+                // The first disk is swapped for a larger one.
+                sizes = vec![12, 8, 4, 8, 4, 8];
+                lab.write_spreadsheet(&sizes);
                 // The services load the first mapping when they start, or within a minute.
                 for service in &SERVICES[..4] {
                     lab.server.namespace().stop(service);
@@ -94,6 +118,11 @@ fn the_daily_jobs_work_in_their_order() {
                 lab.write_to_all_bases();
                 lab.server.namespace().start("10.0.1.4:1");
                 lab.server.namespace().start("10.0.1.5:1");
+            }
+            "Drain a host" => {
+                lab.server.namespace().rename_host(SERVICES[3], "meta-a");
+                lab.server.namespace().set_free_space(SERVICES[FULL], 4);
+                load_when_full = Some(lab.load_of(SERVICES[FULL]));
             }
             "Retire the host" => lab.server.namespace().stop("10.0.1.1:1"),
             "A host is dead" => lab.server.namespace().stop("10.0.1.2:1"),
@@ -115,6 +144,16 @@ fn the_daily_jobs_work_in_their_order() {
             let (status, text) = lab.shell(&format!("{exports}{}", confirmed(line)));
             let is_problem = (title, line) == ("A host is dead", "meta0 check --down h2");
             assert_eq!(status, Some(is_problem.into()), "{line}\n{text}");
+        }
+        if lab.load_of(SERVICES[0]) > 0 {
+            let (status, text) = lab.shell(&format!("{exports}meta0 check"));
+            assert_eq!(status, Some(0), "{title}: {text}");
+            assert_eq!(text.contains("has 4% free"), load_when_full.is_some(), "{title}: {text}");
+            assert!(
+                load_when_full.is_none_or(|load| lab.load_of(SERVICES[FULL]) <= load),
+                "{title}"
+            );
+            lab.recount(&sizes, title);
         }
         loads.push(["10.0.1.1:1", "10.0.1.2:1"].map(|service| lab.load_of(service).min(1)));
     }

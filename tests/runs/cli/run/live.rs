@@ -82,7 +82,7 @@ fn a_dump_fills_the_working_directory() {
 }
 
 #[test]
-fn statistics_are_requested_only_for_weights() {
+fn statistics_can_be_weights_and_are_dumped() {
     let lab = Lab::new();
     let mut list: Vec<Value> = serde_json::from_str(&lab.read("services.json")).unwrap();
     for service in &mut list {
@@ -100,7 +100,18 @@ fn statistics_are_requested_only_for_weights() {
     lab.json("compare --from-rules old.json", 0);
 
     lab.live("dump saved").assert().code(0);
-    assert!(!lab.read("saved/services.json").contains("stat.space"));
+    assert!(lab.read("saved/services.json").contains("stat.space"));
+}
+
+#[test]
+fn a_namespace_without_statistics_delays_no_plan() {
+    let lab = Lab::new();
+    lab.server.before_request(|_, request| match request.parameter("full") {
+        Some(_) => Fate::Answered(Reply::error(503, 503, "no conscience")),
+        None => Fate::Served,
+    });
+    assert!(lab.stdout("rebalance --all", 0).contains("the namespace gave no statistics"));
+    lab.live("rebalance --weight-from stat.space").assert().code(2);
 }
 
 #[test]

@@ -21,7 +21,7 @@ pub(super) struct Flags {
     /// --at-most, --drain, --hold, --hold-base, --weight and --max-load add to it [default: `$META0_RULES`]
     #[arg(long = "rules", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(value_parser = file())]
-    pub(super) file: Option<Input>,
+    pub(super) file: Vec<Input>,
 
     #[command(flatten)]
     pub(super) live: NamespaceArgs,

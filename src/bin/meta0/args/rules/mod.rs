@@ -2,6 +2,7 @@
 //!
 //! A rules file and a running namespace can add to the options.
 
+mod effect;
 mod flags;
 mod namespace;
 mod removal;
@@ -9,11 +10,14 @@ mod rules_file;
 
 use std::borrow::Borrow;
 
+use clap::error::ErrorKind;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::input::{InputError, Limit, Naming, RuleKey};
 use meta0::{Digits, Level, Location, MissingLocation, Plan, PrefixMapping, Tolerance, Topology};
 
+use self::effect::{UNUSED, unused_note, weight_credit};
 use self::flags::Flags;
 use self::removal::names_under;
 pub(crate) use self::removal::{longer_name_note, removed_note};
@@ -45,12 +49,21 @@ pub(crate) struct RuleArgs {
     pub(crate) wants_stats: bool,
 }
 
-impl From<Flags> for RuleArgs {
-    fn from(flags: Flags) -> Self {
+impl RuleArgs {
+    fn of_flags(flags: Flags, file: Option<Input>) -> Self {
         let layers = flags.to_layers();
         let typed = merge(&layers);
-        let Flags { file, live, .. } = flags;
-        Self { file, live, merged: typed.clone(), typed, layers, ..Self::default() }
+        Self { file, live: flags.live, merged: typed.clone(), typed, layers, ..Self::default() }
+    }
+}
+
+/// The file of `--rules`. A second one would silently take the place of the first.
+pub(crate) fn only_rules_file(files: &[Input]) -> Result<Option<Input>, String> {
+    match files.iter().unique_by(ToString::to_string).collect_vec()[..] {
+        [first, second, ..] => Err(format!(
+            "--rules is given twice, with {first} and {second}: keep all rules in one file"
+        )),
+        _ => Ok(files.first().cloned()),
     }
 }
 
@@ -66,7 +79,10 @@ impl Args for RuleArgs {
 
 impl FromArgMatches for RuleArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Flags::from_arg_matches(matches).map(Self::from)
+        let flags = Flags::from_arg_matches(matches)?;
+        let file = only_rules_file(&flags.file)
+            .map_err(|text| clap::Error::raw(ErrorKind::ArgumentConflict, text + "\n"))?;
+        Ok(Self::of_flags(flags, file))
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
@@ -87,9 +103,8 @@ impl RuleArgs {
     /// The options of a command that takes no rules but those of a file.
     pub(crate) fn of_namespace(file: Option<Input>, live: NamespaceArgs) -> Self {
         let mut flags = Flags::default();
-        flags.file = file;
         flags.live = live;
-        flags.into()
+        Self::of_flags(flags, file)
     }
 
     pub(crate) const fn input(&self) -> Named<'_, Input> {
@@ -160,6 +175,9 @@ impl RuleArgs {
         if !self.merged.size.is_empty() && cluster.topology.sizes().is_empty() {
             cluster.weight_source = Some("the stored sizes".to_owned());
         }
+        cluster.weight_credit = weight_credit(cluster, &setup.topology, [&file, &self.typed]);
+        cluster.notes.retain(|note| note.about != UNUSED);
+        cluster.notes.extend(unused_note(&file, &cluster.topology));
         cluster.obsolete = self.obsolete_note(&setup);
         cluster.unresized = self.unresized(&file, cluster, &setup.mapping);
         Ok(setup.with_answers(confirm.dead, confirm.missing))
@@ -213,6 +231,7 @@ impl RuleArgs {
     /// Makes drained services unavailable and held ones put-locked, for a plan that is already made. It
     /// doesn't depend on these names, so a wrong one is no error.
     pub(crate) fn close(&self, cluster: &Topology) -> Topology {
+        let cluster = &self.merged.located(cluster);
         let naming = Naming { cluster, mapping: None };
         let select = |names: &[String]| -> Vec<_> {
             let names = names.iter().flat_map(|name| naming.expand(name));

@@ -48,11 +48,10 @@ impl RuleArgs {
 
         let mut namespace = self.connect("this command")?;
         if let Some(input) = missing_services {
-            let needs_stats = self.wants_stats || self.weighs_by_stats();
-            *input = Some(namespace.services(needs_stats)?);
+            *input = Some(self.list_of(&mut namespace)?);
             self.live.has_given_services = true;
         } else if has_list {
-            self.live.states = Some(namespace.services(false)?);
+            self.live.states = Some(self.list_of(&mut namespace)?);
         }
         if let Some(input) = missing_mapping {
             let mapping = namespace.mapping()?.ok_or_else(|| namespace.without_mapping())?;
@@ -64,6 +63,20 @@ impl RuleArgs {
         // The reads may have set proxies aside.
         self.live.update(namespace);
         Ok(())
+    }
+
+    /// The list of services with their statistics. Without the conscience, a proxy can still answer from its cache,
+    /// which has none, and a repair must not wait.
+    fn list_of(&mut self, namespace: &mut Namespace) -> Result<Input, Failure> {
+        let before = namespace.clone();
+        namespace.services(true).or_else(|failure| {
+            if self.wants_stats || self.weighs_by_stats() {
+                return Err(failure);
+            }
+            *namespace = before;
+            self.live.lacks_stats = true;
+            namespace.services(false)
+        })
     }
 
     /// The options that give another command the same proxies, each after a space. `None` if there

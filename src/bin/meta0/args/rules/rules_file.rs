@@ -173,7 +173,16 @@ impl RuleArgs {
     /// A note about the names in the rules file that the cluster no longer has.
     pub(crate) fn obsolete_note(&self, setup: &Setup) -> Option<Note> {
         let naming = Naming { cluster: &setup.topology, mapping: Some(&setup.mapping) };
-        gone_note(&self.loaded.as_ref()?.input, &setup.gone, naming)
+        gone_note(&self.loaded.as_ref()?.input, setup, naming)
+    }
+
+    /// The command that adds some options to the rules file in use, or else to `rules.json`, and what it does.
+    pub(crate) fn storing_hint(&self, options: &str, what: &str) -> String {
+        let path = self.loaded.as_ref().and_then(RulesSource::path).map(quoted_path);
+        let file = path.as_deref().unwrap_or("rules.json");
+        let then =
+            if path.is_some() { "" } else { "; then add --rules rules.json to each command" };
+        format!("`meta0 rules --rules {file} {options} -o {file}` stores {what}{then}")
     }
 
     /// The text of the rules file with these arguments.

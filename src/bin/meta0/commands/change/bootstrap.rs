@@ -102,7 +102,7 @@ pub(crate) fn run(mut args: BootstrapArgs) -> Result<Verdict, Failure> {
     let warnings = &cluster.location_warnings(&review.drawbacks);
     let subject = Snapshot::new("as planned", &review.safety.check_after, (mapping, topology));
     let assessment = Assessment::of_mapping("bootstrap", review, subject, &args.rules);
-    let weight_source = cluster.weight_source.as_deref();
+    let weight_source = cluster.weight_credit.as_deref();
     let assessment = Assessment { weight_source, warnings, notes, ..assessment };
     let mut report = assessment.report(args.report.all);
     report.stage_page(&args.page, &mut files)?;

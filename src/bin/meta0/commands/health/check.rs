@@ -328,7 +328,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     let subject = Snapshot::new("now", state, (mapping, topology));
     let assessment = Assessment {
         verdict: args.verdict(review, &found),
-        weight_source: cluster.weight_source.as_deref(),
+        weight_source: cluster.weight_credit.as_deref(),
         warnings: &warnings,
         notes,
         stale_meta0: &meta0.stale_meta0,

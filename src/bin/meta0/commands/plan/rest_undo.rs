@@ -164,6 +164,7 @@ impl RestUndoArgs {
         // The rules can be newer than those of this plan.
         let mut rules = self.file.rules.0.clone().unwrap_or_default();
         let read = rules.read_file();
+        cluster = rules.merged.located(&cluster);
         let closed = Some(rules.close(&cluster));
         if !old.progress(&mapping).is_on_the_way() {
             read?;

@@ -123,13 +123,16 @@ pub(super) fn separator_of(line: &str) -> Option<u8> {
 
 /// Why none of the first `lines` of a text is a header, if there is more to say than this.
 fn absence_error(lines: &[Line<'_>], text: &str) -> Option<RowsError> {
+    // The parser of JSON has the better message for its files.
+    if text.trim_start().trim_prefix('[').trim_start().starts_with('{') {
+        return None;
+    }
     let is_aligned = |line: &&Line<'_>| known_names(line.text.split_whitespace()) > Some(1);
     if let Some(line) = lines.iter().find(is_aligned) {
         let hint = "put commas, semicolons, tabs or bars between the cells of each line";
         return Some(RowsError::new(line.number, "has only spaces between its columns", hint));
     }
-    // The parser of JSON has the better message for its files.
-    if text.len() <= MAX_HEADER_END || text.trim_start().starts_with(['[', '{']) {
+    if text.len() <= MAX_HEADER_END || text.trim_start().starts_with('[') {
         return None;
     }
     let limit = grouped(MAX_HEADER_END);

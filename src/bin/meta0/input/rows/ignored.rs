@@ -16,6 +16,9 @@ const STATES: &str = "status state health active enabled online available retire
 const TYPES: &str = "role service type kind";
 const DISKS: &str = "size capacity disk volume ssd hdd storage total usable";
 
+/// Columns with these words have other bytes than the sizes of disks.
+const OTHER_BYTES: &str = "used usage free avail available memory mem ram";
+
 /// States that make a warning even if all services have the same.
 const BAD_STATES: &str = "offline down failed inactive maintenance retired decommissioned";
 
@@ -76,6 +79,11 @@ fn is_about_disks(name: &str) -> bool {
     let mut words =
         name.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty());
     !name.contains('%') && words.all(|word| has(DISKS, word) || Unit::in_name(word).is_some())
+}
+
+/// Whether a column with bytes may have the sizes of disks.
+pub(super) fn may_have_sizes(name: &str) -> bool {
+    !stems(name).iter().any(|word| has(OTHER_BYTES, word))
 }
 
 /// The levels that the words of a name stand for, alone or in pairs, as in `data center`.

@@ -31,13 +31,17 @@ pub(crate) struct Facts {
     pub(crate) has_skipped_rows: bool,
 }
 
+/// The hint of each error about a cell.
+pub(super) const RENAME: &str =
+    "if this column means something else, rename it: it is then ignored";
+
 /// Why rows can't be read.
 #[derive(Debug)]
 pub(super) enum RowsError {
     /// `what` follows the words `line 3`.
     Line { number: usize, what: String, hint: String },
-    /// The library rejects the service in a line.
-    Service(usize, ServiceListError),
+    /// The library rejects the service in a line, perhaps for its cell in a column.
+    Service(usize, Option<String>, Box<ServiceListError>),
     /// The library rejects a number. The error names its line.
     Number(InputError),
 }

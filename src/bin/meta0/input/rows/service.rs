@@ -3,10 +3,10 @@
 use itertools::Itertools;
 use meta0::{Level, Location};
 
-use super::RowsError;
 use super::cells::{host_and_port, is_failed_formula, is_host, is_nothing};
 use super::columns::{Columns, Meaning};
 use super::grammar::Reader;
+use super::{RENAME, RowsError};
 use crate::input::{DAMAGED, SAVE_AS_UTF8, shortened};
 
 /// The current row of a reader.
@@ -16,6 +16,17 @@ impl Row<'_> {
     /// The cell in a column, unless it stands for an absent value.
     pub(super) fn cell(&self, meaning: Meaning) -> Option<&str> {
         Some(self.0.cell(*self.1.used.get(&meaning)?)).filter(|cell| !is_nothing(cell))
+    }
+
+    /// An error about the cell in a column. No list can do without its addresses.
+    fn error(&self, meaning: Meaning, what: &str, hint: &str) -> RowsError {
+        let Self(reader, columns) = self;
+        let index = columns.used[&meaning];
+        let what = format!("{what} in the column {:?}", shortened(&reader.header[index]));
+        if index == columns.used[&Meaning::Address] {
+            return reader.error(what, hint);
+        }
+        reader.error(what, &format!("{hint}\n{RENAME}"))
     }
 
     /// Whether the row has a whole location, or two of its parts. A title has fewer.
@@ -47,34 +58,43 @@ impl Row<'_> {
             } else {
                 continue;
             };
-            return Err(reader.error(format!("has {what} in {:?}", shortened(cell)), hint));
+            return Err(self.error(
+                *meaning,
+                &format!("has {what} in {:?}", shortened(cell)),
+                hint,
+            ));
         }
         Ok(())
     }
 
     /// `stated` is the cell in the column of the addresses.
     pub(super) fn address(&self, stated: &str) -> Result<String, RowsError> {
-        let error = |what: &str, hint: &str| {
-            self.0.error(format!("has {:?} {what}", shortened(stated)), hint)
+        let error = |meaning, what: &str, hint: &str| {
+            let column =
+                if self.1.used.contains_key(&meaning) { meaning } else { Meaning::Address };
+            self.error(column, &format!("has {:?} {what}", shortened(stated)), hint)
         };
         let (host, stated_port) = host_and_port(stated);
         if !is_host(host) || stated_port.is_some_and(|port| port.parse::<u16>().is_err()) {
             let hint = "write an address like 10.0.0.1:6111 or node1:6111, or remove the line";
-            return Err(error("in place of an address", hint));
+            return Err(error(Meaning::Address, "in place of an address", hint));
         }
         // A spreadsheet can write a port as `6110.0`.
         let port = self.cell(Meaning::Port).map(|cell| cell.strip_suffix(".0").unwrap_or(cell));
         let needs_port =
             self.1.address_from == Meaning::Ip || self.1.used.contains_key(&Meaning::Port);
         match (stated_port, port, port.and_then(|port| port.parse::<u16>().ok())) {
-            (Some(stated_port), Some(port), _) if stated_port != port => {
-                Err(error("as its address, which contradicts its port", "correct the line"))
-            }
+            (Some(stated_port), Some(port), _) if stated_port != port => Err(error(
+                Meaning::Port,
+                "as its address, which contradicts its port",
+                "correct the line",
+            )),
             (Some(_), ..) => Ok(stated.to_owned()),
             (None, ..) if !needs_port => Ok(stated.to_owned()),
             (None, _, Some(port @ 1..)) if host.contains(':') => Ok(format!("[{host}]:{port}")),
             (None, _, Some(port @ 1..)) => Ok(format!("{host}:{port}")),
             (None, ..) => Err(error(
+                Meaning::Port,
                 "without a port from 1 to 65535",
                 "write the port in a column port, or as in 10.0.0.1:6111",
             )),
@@ -95,14 +115,15 @@ impl Row<'_> {
         match (self.cell(Meaning::Part(level)), level) {
             // Hosts of two domains can have the same first label, so the whole name stays.
             (Some(host), Level::Host) => Ok(host.replace('.', "-")),
-            (Some(part), _) if part.contains('.') => Err(self.0.error(
-                format!("has a dot in the {level} {:?}", shortened(part)),
+            (Some(part), _) if part.contains('.') => Err(self.error(
+                Meaning::Part(level),
+                &format!("has a dot in the {level} {:?}", shortened(part)),
                 "replace each dot with a dash: dots separate the parts of a location",
             )),
             (Some(part), _) => Ok(part.to_owned()),
             (None, _) if self.1.levels().contains(&level) => {
                 let hint = "fill in every row: a merged cell has its text only in the first";
-                Err(self.0.error(format!("has no {level}"), hint))
+                Err(self.error(Meaning::Part(level), &format!("has no {level}"), hint))
             }
             (None, Level::Rack) => Ok(Location::ONLY_RACK.to_owned()),
             // The address names the host and the volume, as with --location-from-address.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::Service;
-use meta0::input::{Limit, ListOptions, ServiceList, ServiceListError, Size};
+use meta0::input::{Limit, ListOptions, ServiceList, ServiceListError, Size, Unit};
 
 use super::cells::{host_and_port, is_address};
 use super::columns::{Columns, HOST, Meaning, normalized};
@@ -16,7 +16,7 @@ use super::skipped::MAX_NAMES;
 use super::{Facts, RowsError};
 use crate::input::shortened;
 use crate::text::note::Note;
-use crate::text::words::{first_n, grouped};
+use crate::text::words::{escaped, first_n, grouped};
 
 pub(super) struct Sheet {
     names: Vec<String>,
@@ -26,6 +26,8 @@ pub(super) struct Sheet {
     kept: Vec<(String, usize)>,
     /// The columns that have a name or a value, and no meaning.
     ignored: BTreeSet<usize>,
+    /// Up to two different cells with bytes, for each ignored column.
+    bytes: BTreeMap<usize, BTreeSet<String>>,
     entries: Vec<Entry>,
     /// The type of each service that is not meta1.
     other_types: Vec<String>,
@@ -71,7 +73,16 @@ impl Sheet {
         reader.address_column = columns.used.get(&Meaning::Address).copied();
 
         let (header_line, entries, other_types) = (reader.header_line, Vec::new(), Vec::new());
-        let mut sheet = Self { names, header_line, columns, kept, ignored, entries, other_types };
+        let mut sheet = Self {
+            names,
+            header_line,
+            columns,
+            kept,
+            ignored,
+            bytes: BTreeMap::new(),
+            entries,
+            other_types,
+        };
         while reader.next_row()? {
             if !sheet.add(reader)? {
                 let is_located = Row(reader, &sheet.columns).is_located();
@@ -79,7 +90,9 @@ impl Sheet {
                 reader.skipped.has_rows = true;
             }
             let size = Limit::Services.check(sheet.entries.len());
-            size.map_err(|limit| RowsError::Service(reader.line.number, limit.into()))?;
+            size.map_err(|limit| {
+                RowsError::Service(reader.line.number, None, Box::new(limit.into()))
+            })?;
         }
         sheet.check_addresses().map(|()| sheet)
     }
@@ -98,6 +111,12 @@ impl Sheet {
         for (index, (name, cell)) in self.names.iter().zip(reader.cells()).enumerate() {
             if name.is_empty() && !cell.is_empty() {
                 self.ignored.insert(index);
+            }
+            if self.ignored.contains(&index)
+                && self.bytes.get(&index).is_none_or(|seen| seen.len() < 2)
+                && Unit::is_in(cell)
+            {
+                self.bytes.entry(index).or_default().insert(shortened(cell));
             }
             // The name of a host is its address only if no ignored column has a better one.
             let is_rival = self.columns.address_from == HOST && self.ignored.contains(&index);
@@ -153,6 +172,21 @@ impl Sheet {
         }
     }
 
+    /// The column with the cell that an error of the library is about.
+    fn column_of(&self, error: &ServiceListError) -> Option<String> {
+        let meanings: &[_] = match error {
+            ServiceListError::Location { .. } => &[Meaning::Location],
+            ServiceListError::Score { .. } => &[Meaning::Field("score"), Meaning::Field("Scores")],
+            ServiceListError::Up { .. } => &[Meaning::Field("up")],
+            ServiceListError::PutLocked { .. } => &[Meaning::Field("put_locked")],
+            ServiceListError::Weight { .. } => &[Meaning::Field("weight")],
+            ServiceListError::MaxLoad { .. } => &[Meaning::Field("max_load")],
+            _ => &[],
+        };
+        let columns = meanings.iter().filter_map(|meaning| self.columns.used.get(meaning));
+        Some(columns.map(|&index| self.label(index)).join(" or ")).filter(|names| !names.is_empty())
+    }
+
     pub(super) fn services(&self, options: ListOptions<'_>) -> Result<ServiceList, RowsError> {
         let address_key = if self.columns.is_from_openio { "Addr" } else { "address" };
         let names = |Entry { line, address, location, .. }: &Entry| {
@@ -176,9 +210,11 @@ impl Sheet {
 
         rows.extend(self.other_types.iter().map(|name| (0, vec![("type", name.clone())])));
         ServiceList::from_rows(rows, options).map_err(|error| match error {
-            ServiceListError::Row { line, source } => RowsError::Service(line, *source),
+            ServiceListError::Row { line, source } => {
+                RowsError::Service(line, self.column_of(&source), source)
+            }
             ServiceListError::Number(error) => RowsError::Number(error),
-            error => RowsError::Service(self.header_line, error),
+            error => RowsError::Service(self.header_line, None, error.into()),
         })
     }
 
@@ -204,6 +240,28 @@ impl Sheet {
                 // Different weights stand for the sizes.
                 facts.size_columns.extend((!weights.is_some_and(differs)).then(|| key.clone()));
             }
+        }
+
+        let with_bytes =
+            self.bytes.iter().filter(|(index, seen)| seen.len() > 1 && unmentioned.contains(index));
+        for name in with_bytes.map(|(&index, _)| normalized(&self.names[index])) {
+            let is_new = !name.is_empty() && !facts.size_columns.contains(&name);
+            if is_new && !weights.is_some_and(differs) && ignored::may_have_sizes(&name) {
+                facts.size_columns.push(name);
+            }
+        }
+        if let Some((total, entry)) = list.likely_total().zip(self.entries.last()) {
+            let text = format!(
+                "line {} counts as the service {}, but looks like a total",
+                grouped(entry.line),
+                escaped(total.address())
+            );
+            let hint = "remove this line. If it is a service, move it up";
+            facts.notes.push(
+                Note::with_hint("lines", text, hint)
+                    .because("its size is the sum of the others")
+                    .warning(),
+            );
         }
 
         let labels = first_n(MAX_NAMES, unmentioned.iter().map(|&index| self.label(index)));

@@ -17,9 +17,8 @@ use crate::cluster::warnings::location_notes;
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
 use crate::notes::holds::{lock_hints, stored_hold_hint};
-use crate::notes::plan::{drawback_note, plain_note, store_drain_hint};
+use crate::notes::plan::{drawback_note, plain_note};
 use crate::notes::services::SINGLE_DOMAIN;
-use crate::notes::sizes::store_sizes_hint;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
 use crate::report::facts::Facts;
@@ -31,7 +30,7 @@ use crate::report::worst::outlive_hint;
 use crate::report::{Checks, PlanCounts, Report};
 use crate::text::note::{About, Hint, Note};
 use crate::text::selection::Detail;
-use crate::text::words::{agree, first_bases, first_n, plural, quoted_option};
+use crate::text::words::{agree, first_bases, first_n, plural, quoted_option, repeated_option};
 
 /// What a command knows about a mapping, and about the plan that leads to it.
 #[derive(Debug)]
@@ -286,13 +285,12 @@ impl<'a> Assessment<'a> {
             Concern::Running => self.run.clone().map_or(note, Note::warning),
             Concern::NoSize => {
                 let option = quoted_option("--weight", &format!("{}=N", drawback.names[0]));
-                note.hint(store_sizes_hint("FILE", rule_args))
+                note.hint(rule_args.storing_hint("--services FILE", "the sizes"))
                     .hint(format!("or give the size as an option: {option}"))
             }
-            Concern::Refill => note.hint(store_drain_hint(
-                &drawback.names,
-                rule_args.loaded.as_ref().and_then(RulesSource::path),
-            )),
+            Concern::Refill => note.hint(
+                rule_args.storing_hint(&repeated_option("--drain", &drawback.names), "the drain"),
+            ),
             _ => note.hints(self.outlive_hint(drawback)),
         }
     }

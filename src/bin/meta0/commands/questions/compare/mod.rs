@@ -176,7 +176,7 @@ impl Side<'_> {
     /// The rules and the weights in words.
     fn lines(self) -> Vec<String> {
         let mut lines = rules_lines(self.rules, self.cluster, self.rule_args);
-        if let Some(weights) = weights_text(self.cluster, self.listed.weight_source.as_deref()) {
+        if let Some(weights) = weights_text(self.cluster, self.listed.weight_credit.as_deref()) {
             lines.push(format!("weights {weights}"));
         }
         lines
@@ -193,7 +193,7 @@ impl Side<'_> {
         let has_weights = !size.is_empty() || !weight.is_empty() || weight_from.is_some();
         let max_load = max_load_text(cluster).unwrap_or("none".to_owned());
         let weights =
-            weights_text(cluster, listed.weight_source.as_deref()).unwrap_or("equal".to_owned());
+            weights_text(cluster, listed.weight_credit.as_deref()).unwrap_or("equal".to_owned());
         let degradation = rules.get_degradation().to_string();
         let setting = |name, is_given, value| Setting { name, is_given, value };
         [
