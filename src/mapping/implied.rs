@@ -198,6 +198,12 @@ impl PrefixMapping {
     /// If most bases have one other number of replicas, or any larger numbers: the most frequent of these,
     /// the number of its bases, and that of all bases that aren't missing.
     pub(crate) fn other_replicas(&self, wanted: usize) -> Option<[usize; 3]> {
+        // Nearly all mappings are full tables, and this test takes a twentieth of the time of a count.
+        if self.width() == wanted
+            && !self.table.iter().fold(false, |has_gap, cell| has_gap | cell.is_none())
+        {
+            return None;
+        }
         let mut bases_by_replicas = vec![0; self.width() + 1];
         self.rows().for_each(|row| bases_by_replicas[row.len()] += 1);
         let all = self.num_bases() - bases_by_replicas[0];

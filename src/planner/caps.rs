@@ -230,7 +230,8 @@ impl Caps {
 
     /// Whether a row may have a replica at `to` in place of the one at `from`. If `from` is
     /// [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
-    #[inline]
+    #[expect(clippy::inline_always, reason = "a call adds 2 % to a plan with a hold")]
+    #[inline(always)]
     pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
         if !self.floors.is_empty() {
             return self.allows_without(row, from, to);

@@ -303,6 +303,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             let passes_left = passes.saturating_sub(pass).max(1);
             let left_at_goal = left_before - left_before / passes_left;
             let may_move_again = self.is_mixing || pass > 0;
+            let has_floors = !self.even.floors.is_empty();
 
             for base in random.order(bases) {
                 if self.moves_left == left_at_goal || self.receivers.is_empty() {
@@ -311,10 +312,12 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 if (!may_move_again && self.is_changed(base)) || waiting.get(base) == Some(&true) {
                     continue;
                 }
-                if self.sites.is_some() {
-                    self.move_any::<true>(base, random);
+                if has_floors {
+                    self.move_above_floors(base, random);
+                } else if self.sites.is_some() {
+                    self.move_any::<true, false>(base, random);
                 } else {
-                    self.move_any::<false>(base, random);
+                    self.move_any::<false, false>(base, random);
                 }
             }
 
@@ -333,7 +336,11 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     /// room, the one on the service with the most excess moves. With `HAS_SITES`, the first draw is
     /// in the site of one of the replicas. Without it, the code has no test of sites.
     #[inline]
-    fn move_any<const HAS_SITES: bool>(&mut self, base: usize, random: &mut Random) {
+    fn move_any<const HAS_SITES: bool, const HAS_FLOORS: bool>(
+        &mut self,
+        base: usize,
+        random: &mut Random,
+    ) {
         let row = &self.rows[self.cells(base)];
         let has_excess =
             |place: &Place| self.excess.get(place.index()).is_some_and(|&excess| excess > 0);
@@ -365,7 +372,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                     && Self::is_economical(sites, from, to)
             };
             let cell = most_overloaded(row, self.excess, may_leave)?;
-            self.even.keeps_floors(row, row[cell], to).then_some(cell)
+            (!HAS_FLOORS || self.even.keeps_floors(row, row[cell], to)).then_some(cell)
         };
         let mut drawn = None;
         if HAS_SITES && let Some(sender) = draw_overloaded(row, self.excess, random) {
@@ -376,6 +383,16 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             drawn.or_else(|| self.receivers.draw(TRIES_TO_MOVE, self.excess, cell_for))
         {
             self.apply(base, drawn);
+        }
+    }
+
+    /// The same under floors of the rules. Few clusters have any, and their test slows all others down by 3 %.
+    #[inline(never)]
+    fn move_above_floors(&mut self, base: usize, random: &mut Random) {
+        if self.sites.is_some() {
+            self.move_any::<true, true>(base, random);
+        } else {
+            self.move_any::<false, true>(base, random);
         }
     }
 
