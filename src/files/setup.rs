@@ -66,7 +66,7 @@ pub struct Setup {
     pub namespace: Option<String>,
     pub(crate) run: Option<SeenRun>,
     /// What the rules state besides the options: the digits, the values for the topology, and the drained and
-    /// held names that are gone.
+    /// held names that are gone or give way to a drain.
     pub(crate) stated: RulesFile,
 }
 
@@ -165,7 +165,9 @@ impl Setup {
         let stated = RulesFile { digits: Some(mapping.digits()), ..RulesFile::default() };
         let mapping = with_addresses(mapping, &topology);
         let mut setup = Self::of_parts(topology, mapping, options, stated);
-        setup.options = setup.current_options();
+        // A hold that gives way to a drain counts again if its service returns.
+        let hold = setup.options.hold.clone();
+        setup.options = RebalanceOptions { hold, ..setup.current_options() };
         setup
     }
 
@@ -208,7 +210,12 @@ impl Setup {
             *names = expanded.filter(|name| gone.binary_search(name).is_ok()).collect();
         }
         self.gone = gone;
-        self.options = self.current_options();
+        let current = self.current_options();
+        let kept = BTreeSet::from_iter(&current.hold);
+        self.stated
+            .held
+            .extend(self.options.hold.iter().filter(|name| !kept.contains(name)).cloned());
+        self.options = current;
         Ok(self)
     }
 

@@ -148,7 +148,10 @@ impl<'a> Task<'a> {
 
     /// Whether replicas have to leave a service that is down or unknown.
     pub(super) fn replaces_down(&self) -> bool {
-        self.ids.by_name.iter().any(|&id| !self.caps.is_up(id) && !self.roles.stays(id))
+        let is_lost = |id: TaskIndex| !self.caps.is_up(id) && !self.roles.stays(id);
+        // A mapping can have a name that no base has.
+        self.ids.by_name.iter().copied().any(is_lost)
+            && self.mapping.rows().flatten().any(|&name| is_lost(self.ids.id(name)))
     }
 
     /// The state of each base before the plan.

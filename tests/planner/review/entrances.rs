@@ -245,6 +245,18 @@ fn an_assigned_topology_gets_the_weights_and_limits_of_the_rules() {
 }
 
 #[test]
+fn a_service_that_is_down_and_has_lost_all_bases_does_not_change_a_plan() {
+    let cluster = topology("a=h1.d b=h2.d c=h3.d d=h4.d e=h5.d f=h6.d g=h7.d");
+    let first = filled(2, &["a", "b", "c"], "");
+    let drain = first.decommission(&cluster, ["a"], &DecommissionOptions::default()).unwrap();
+    let in_memory = first.apply(&drain).unwrap();
+    let read = PrefixMapping::from_json(in_memory.to_json(), digits(2)).unwrap();
+    let cluster = cluster.with_up("a", false).unwrap();
+    let options = RebalanceOptions::default();
+    assert_eq!(in_memory.rebalance(&cluster, &options), read.rebalance(&cluster, &options));
+}
+
+#[test]
 fn default_options_keep_five_replicas_in_each_operation() {
     let cluster = topology("a=h1.d b=h2.d c=h3.d d=h4.d e=h5.d f=h6.d");
     let mapping = filled(1, &["a", "b", "c", "d", "e"], "");
