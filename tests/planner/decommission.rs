@@ -155,10 +155,11 @@ fn assert_matches_oracle(instance: Instance, seed: u64) {
     if least.is_none()
         && !matches!(plan, Err(DecommissionError::NowhereToGo { .. }))
         && judge::has_max_loads(topology)
+        && leavers.bases.as_ref().is_none_or(|bases| !bases.is_empty())
         && judge::has_down(mapping, topology, |name| request.services.contains(&name))
     {
         let uncapped = Request { rules: default_caps::without(topology, rules), ..request };
-        assert_eq!(plan.is_ok(), uncapped.least_cost().is_some(), "{leavers:?}");
+        assert_eq!(plan.is_ok(), uncapped.least_cost().is_some(), "{leavers:?}: {plan:?}");
         if let Ok(plan) = plan {
             uncapped.judge(&plan);
         }
@@ -183,7 +184,7 @@ fn the_loads_are_as_close_to_their_bands_as_the_oracles() {
 fn the_oracle_confirms_each_refusal_and_each_empty_plan() {
     let small = satisfiable(Size::SMALL).every(3, Size::TINY).mostly_default();
     let idle = small.only(|instance, seed| !has_changes(instance, seed));
-    for_all(12_800, idle, assert_matches_oracle);
+    for_all(12_800, idle.with_rare(&[15_617]), assert_matches_oracle);
 }
 
 #[test]

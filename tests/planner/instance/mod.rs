@@ -228,7 +228,9 @@ impl Instance {
         let mapping = self.mapping.resolve(&self.topology);
         let mut services = self.picks.services.clone();
         for name in mapping.names() {
-            if self.topology.find(name).is_none() && rng.random_bool(0.3) {
+            // A name is unknown if neither the topology nor a base has it.
+            let is_drawn = self.topology.find(name).is_none() && rng.random_bool(0.3);
+            if is_drawn && mapping.managed_bases(name).next().is_some() {
                 services.push(name.to_owned());
             }
         }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
-use meta0::review::{Concern, Objection, Relevance, Review, Wish};
+use meta0::review::{Advice, Concern, Objection, Relevance, Review, Wish};
 use meta0::{BootstrapOptions, PrefixMapping, RebalanceOptions, Rules, Service, Topology};
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, index};
@@ -345,19 +345,22 @@ impl Life {
         self.controller.question.as_ref()?.objection()
     }
 
-    /// Says yes to the cost of new default caps, if that is the question.
-    fn accept_room(&mut self) -> bool {
+    /// Says yes to the cost of new default caps, if that is the question. Returns whether advice has this answer:
+    /// with put locks, it can lack it.
+    fn accept_room(&mut self) -> Option<bool> {
         let is_room = |objection| matches!(objection, Objection::Drawback(warning) if warning.concern == Concern::Room);
-        let Some(review) =
-            self.controller.question.clone().filter(|_| self.objection().is_some_and(is_room))
-        else {
-            return false;
+        let review =
+            self.controller.question.clone().filter(|_| self.objection().is_some_and(is_room))?;
+        let is_yes = |advice: &&Advice| {
+            advice.concern == Concern::Room && advice.review.plan.moves() == review.plan.moves()
         };
-        let yes = review.advice.iter().find(|advice| advice.review.after == review.after);
-        assert!(self.controller.follow(yes.unwrap()));
+        let Some(yes) = review.advice.iter().find(is_yes) else {
+            return Some(false);
+        };
+        assert!(self.controller.follow(yes));
         self.step();
         assert!(!self.objection().is_some_and(is_room));
-        true
+        Some(true)
     }
 }
 
@@ -366,8 +369,10 @@ impl Life {
 struct Tally {
     repairs: u32,
     refused_growths: u32,
+    less_safe_growths: u32,
     quiet_reboots: u32,
     accepted: u32,
+    unanswerable: u32,
 }
 
 /// Takes a controller through 12 random events. No replica is down after its time of grace.
@@ -403,18 +408,20 @@ fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
         let has_moves =
             life.controller.question.as_ref().is_some_and(|review| !review.plan.is_empty());
         if matches!(event, Growth | PutLock) && has_moves && !was_blocked {
-            assert!(
-                matches!(&objection, Some(Objection::Drawback(warning)) if warning.concern == Concern::Room),
-                "{}",
-                case(&life)
-            );
-            tally.refused_growths += 1;
+            let Some(Objection::Drawback(warning)) = &objection else { panic!("{}", case(&life)) };
+            // With more than three replicas, a small new site can get two of them on one host.
+            let is_less_safe = life.replicas > 3 && warning.concern.is_grave();
+            assert!(warning.concern == Concern::Room || is_less_safe, "{}", case(&life));
+            tally.refused_growths += u32::from(!is_less_safe);
+            tally.less_safe_growths += u32::from(is_less_safe);
         }
         was_blocked = objection.is_some();
         tally.repairs += u32::from(was_blocked && event == Death);
     }
     // A cap that is stated also limits repairs, so the person answers at the end.
-    tally.accepted += u32::from(life.accept_room());
+    let answer = life.accept_room();
+    tally.accepted += u32::from(answer == Some(true));
+    tally.unanswerable += u32::from(answer == Some(false));
 }
 
 #[test]
@@ -426,6 +433,8 @@ fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
     figures::coverage("repairs beside an objection", tally.repairs);
     figures::coverage("reboots without a question", tally.quiet_reboots);
     figures::coverage("answers that last", tally.accepted);
+    figures::quality("questions about the room without a yes", tally.unanswerable);
+    figures::quality("growths refused as less safe", tally.less_safe_growths);
     figures::quality("growths refused for the room", tally.refused_growths);
 }
 

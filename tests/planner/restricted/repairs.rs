@@ -11,7 +11,7 @@ use super::{assert_harmless, crowded_rack, lettered, rebalanced};
 use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{count_invalid, count_invalid_by};
+use crate::judge::{self, count_invalid, count_invalid_by};
 use crate::notation::{self, base, digits, filled, mapping, rebalancing, rules, show, topology};
 
 #[test]
@@ -198,7 +198,15 @@ fn end_of_series(
     options: &RebalanceOptions,
 ) -> PrefixMapping {
     for _ in 0..200 {
-        let plan = mapping.rebalance(topology, options).unwrap();
+        let plan = match mapping.rebalance(topology, options) {
+            // Once no replica is down, too little room is an error.
+            Err(meta0::RebalanceError::Unsatisfiable(_))
+                if !judge::has_down(&mapping, topology, |_| true) =>
+            {
+                break;
+            }
+            plan => plan.unwrap(),
+        };
         if plan.is_empty() {
             break;
         }

@@ -149,6 +149,13 @@ impl<'a> Entry<'a> {
             .with_put_locked(score.is_put_locked)
             .with_up(is_up.unwrap_or(true))
             .with_weight(weight);
+        // Only serde can give a service its slots, and a blank weight.
+        let mut keys = serde_json::json!(service);
+        keys["slots"] = text(self.tag_or("tag.slots", &["Slots"])).into();
+        if self.object.get("weight").is_some_and(|cell| present(Some(cell)).is_none()) {
+            keys["weight_origin"] = "blank".into();
+        }
+        let service: Service = serde_json::from_value(keys).unwrap();
         match text(self.tag_or("tag.service_id", &["Service Id", "id"])) {
             Some(id) => Ok(service.with_id(id)),
             None => Ok(service),

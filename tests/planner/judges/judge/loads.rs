@@ -102,7 +102,8 @@ pub(crate) fn has_down(
     is_counted: impl Fn(&str) -> bool,
 ) -> bool {
     let is_down = |name: &str| !domains::find(topology, name).is_some_and(meta0::Service::is_up);
-    mapping.resolve(topology).names().any(|name| is_down(name) && is_counted(name))
+    let mapping = mapping.resolve(topology);
+    mapping.iter().flat_map(|(_, row)| row).any(|name| is_down(name) && is_counted(name))
 }
 
 #[cfg(test)]
