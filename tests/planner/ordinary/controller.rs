@@ -395,8 +395,9 @@ fn live(seed: u64, rng: &mut StdRng, tally: &mut Tally) {
             let down = life.replicas_down();
             life.step();
             assert_eq!(life.replicas_down(), down, "{}", case(&life));
-            assert!(was_blocked || life.objection().is_none(), "{}", case(&life));
-            tally.quiet_reboots += u32::from(!was_blocked);
+            // An empty host is no outage, so problems that the last plan has left are a question now.
+            assert!(was_blocked || down == 0 || life.objection().is_none(), "{}", case(&life));
+            tally.quiet_reboots += u32::from(!was_blocked && down > 0);
         }
         if event == Reboot {
             life.edit(host, |service| service.with_up(true));
