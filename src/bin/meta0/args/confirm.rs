@@ -240,9 +240,9 @@ impl Inspector<'_> {
                     .hint("if the column has no sizes of disks, rename it")
             }
             Mistake::NoLocation { services, .. } => mistake_note(Concern::Location, mistake)
-                .hint("add them to your list, and store it again with `meta0 rules --services`")
+                .hint("add each new service to your spreadsheet, and repeat the command that stored it")
                 .hint(format!(
-                    "until then, {} gives them no replicas",
+                    "to plan without new services, use {}",
                     repeated_option("--hold", services)
                 )),
             Mistake::OtherReplicas { replicas, bases, all, .. } => {

@@ -34,7 +34,8 @@ pub(crate) fn slip_remedy(warning: &Drawback, cluster: &Topology) -> String {
             )
         }
         Some(Slip::Outdated(_)) => {
-            "correct the location that is outdated. `meta0 rules --services` stores a corrected list".to_owned()
+            "correct the outdated location. If it is in the rules, store your spreadsheet again"
+                .to_owned()
         }
         Some(Slip::MisspelledSite { small, large }) => {
             format!("if so, replace {small} by {large} in its locations")
