@@ -451,3 +451,11 @@ fn put_locks_leave_no_replica_down() {
 fn a_growth_of_three_services_does_not_look_like_fewer_digits() {
     live(121, &mut StdRng::seed_from_u64(121), &mut Tally::default());
 }
+
+/// A counterexample: the default caps of a small new site make this growth less safe, so it needs a person.
+#[test]
+fn a_growth_with_more_than_three_replicas_can_need_a_person() {
+    let mut tally = Tally::default();
+    live(34, &mut StdRng::seed_from_u64(34), &mut tally);
+    assert!(tally.less_safe_growths > 0);
+}
