@@ -168,6 +168,9 @@ async fn list_until_shown(handle: &Handle, rows: &[NewRow]) -> Result<Listed, Hi
 
 /// Sends a link once. Without a quick and clear answer, it may still arrive.
 async fn send(handle: &Handle, links: &[(Base, Link)]) -> Result<(Request, Answer), Hindrance> {
+    if let Some(rival) = handle.with(|state| state.own.meta0.rival.clone()) {
+        return Err(Hindrance::Failed { message: format!("another run is under way: {rival}") });
+    }
     let digits = handle.with(|state| state.own.mapping.digits());
     let permitted = Link::request(digits, links)
         .map_err(|error| Hindrance::Failed { message: error.to_string() })?;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::meta0;
-use super::state::Handle;
+use super::state::{Handle, Meta0};
 use crate::run::engine::{Retry, persist};
 use crate::run::mark::RunMark;
 use crate::run::report::{Hindrance, RunError, RunReport};
@@ -72,15 +72,29 @@ pub(super) async fn begin(handle: &Handle) -> Result<Option<EarlierRun>, RunErro
     Ok(Some(earlier))
 }
 
-/// Stores the mark again, if that is due and the run has not given up on meta0.
+/// Stores the mark again, if that is due and the run has not given up on meta0. Gives up if another run has
+/// begun, which happens if this one was suspended until its mark expired.
 pub(super) async fn renew(handle: &Handle) {
     let now = handle.now();
-    if handle.with(|state| now < state.own.meta0.renew_mark_at || !state.own.meta0.is_known) {
+    let is_due =
+        |meta0: &Meta0| now >= meta0.renew_mark_at && meta0.is_known && meta0.rival.is_none();
+    if !handle.with(|state| is_due(&state.own.meta0)) {
         return;
     }
     let Some(own) = own_mark(handle) else { return };
     handle.with(|state| state.own.meta0.renew_mark_at = now.saturating_add(MARK_RENEWAL));
     _ = store(handle, property(&own, Some(&own))).await;
+
+    // The clock of this run can have stood still meanwhile.
+    let is_rival =
+        |mark: &RunMark| mark.is_running(own.time.max(mark.time)) && !mark.is_same_plan(&own);
+    let Some(rival) = shown_marks(handle).into_values().find(is_rival) else { return };
+    handle.lock(|exchange, state| {
+        state.give_up(format!("another run has begun meanwhile: {rival}"), exchange.now);
+        state.own.meta0.rival = Some(rival);
+    });
+    // Otherwise the other run would give up too.
+    _ = store(handle, property(&own, Some(&RunMark { has_ended: true, ..own.clone() }))).await;
 }
 
 /// Removes the mark, or changes it to say that the run was interrupted.

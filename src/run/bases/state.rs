@@ -85,6 +85,8 @@ pub(super) struct Meta0 {
     pub(super) marks: BTreeMap<String, RunMark>,
     /// The time to renew the mark of this run.
     pub(super) renew_mark_at: Duration,
+    /// The mark of a run that has begun after this one. This run then sends no link.
+    pub(super) rival: Option<RunMark>,
     /// What meta0 records of damaged files.
     pub(super) damage: BTreeMap<Base, Damage>,
 }

@@ -142,3 +142,22 @@ fn a_run_that_cannot_read_the_marks_after_storing_its_own_changes_nothing() {
     assert!(blind.result.unwrap().unwrap().failure.unwrap().contains("mark"));
     assert_eq!(namespace.mapping(), mapping(2, ""));
 }
+
+#[test]
+fn a_suspended_run_sends_no_link_once_another_run_has_begun() {
+    let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
+    let mut suspended = Stepped::new(&plan, "first");
+    suspended.go(&mut namespace, |call| call.path().contains("admin/copy"));
+    namespace.pass(Duration::from_mins(6));
+    let mut later = Stepped::new(&plan, "second");
+    later.go(&mut namespace, |call| name_of(call) == "link");
+    assert!(later.result.is_none() && !suspended.has_linked);
+
+    suspended.go(&mut namespace, |_| false);
+
+    let failure = suspended.result.unwrap().unwrap().failure.unwrap();
+    assert!(failure.contains("second on here") && !suspended.has_linked, "{failure}");
+    namespace.pass(Duration::from_mins(2));
+    later.go(&mut namespace, |_| false);
+    assert!(later.result.unwrap().unwrap().is_complete());
+}
