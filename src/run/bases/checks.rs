@@ -167,8 +167,8 @@ async fn check_digits(handle: &Handle, proxy: usize, plan: Digits) -> Result<(),
 }
 
 /// Fails unless the namespace has never had a mapping.
-pub(super) async fn check_new(handle: &Handle) -> Result<(), RunError> {
-    handle.with(|state| state.own.search = Search::EveryBase);
+pub(super) async fn check_new(handle: &Handle, search: Search) -> Result<(), RunError> {
+    handle.with(|state| state.own.search = search);
     match check_meta0(handle).await.comparison {
         Ok(comparison) => comparison.check_new(handle).await,
         Err(failure) => Err(RunError::UnseenMeta0 { reason: failure.to_string() }),

@@ -17,7 +17,7 @@ mod state;
 use std::fmt;
 use std::time::Duration;
 
-use self::state::{Bases, Handle};
+use self::state::{Bases, Handle, Search};
 use super::engine::checks::find_down;
 use super::engine::{Call, Ending, Machine, Task};
 use super::options::RunOptions;
@@ -196,9 +196,20 @@ impl Run {
     /// [`RunError::Proxy`]. Drive it as the example of [`Run`] does.
     #[must_use]
     pub fn check_empty_list(options: &RunOptions) -> Self {
+        Self::search(options, Search::EveryBase)
+    }
+
+    /// Like [`Run::check_empty_list`], but asks only for a sample of the bases, which takes seconds. That is enough
+    /// to word a message, and not to link a first mapping.
+    #[must_use]
+    pub fn explain_empty_list(options: &RunOptions) -> Self {
+        Self::search(options, Search::Sample)
+    }
+
+    fn search(options: &RunOptions, search: Search) -> Self {
         Self::with_main(options, Digits::MAX, |handle| {
             Box::pin(async move {
-                checks::check_new(&handle).await?;
+                checks::check_new(&handle, search).await?;
                 Ok(RunReport::default())
             })
         })

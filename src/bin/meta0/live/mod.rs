@@ -43,10 +43,6 @@ use crate::text::words::escaped;
 /// takes 5 s.
 const PROBES: u16 = 32;
 
-/// The number of requests for files before a message says that a namespace has no mapping. An upload
-/// needs them all.
-const FILE_SAMPLE: usize = 4096;
-
 /// The maximum of a time in an option.
 const MAX_DURATION: Duration = Duration::from_hours(672);
 
@@ -239,15 +235,11 @@ impl Namespace {
         }
     }
 
-    fn empty_list_driver(&self) -> Driver {
-        Driver::new(Run::check_empty_list(&self.options()), self, 8)
-    }
-
     /// Fails unless meta0 lists no base because the namespace is new. Shows the progress.
     fn check_empty_list(&self) -> Result<(), Note> {
         terminal::end_progress();
         let mut bar = ProgressBar::new("base");
-        let mut driver = self.empty_list_driver();
+        let mut driver = Driver::new(Run::check_empty_list(&self.options()), self, 8);
         loop {
             let event = driver.until_event(|run| bar.show(run.progress(), || run.obstacle()));
             if let Event::End(result) = event {
