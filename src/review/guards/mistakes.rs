@@ -366,9 +366,7 @@ impl Mistake {
                 "the list lacks levels that all stored locations have".to_owned()
             }
             Self::NoSize { cause, .. } => Shown(cause).to_string(),
-            Self::UnknownServices { is_one_up: true, .. } => {
-                "the namespace lists one of them as up".to_owned()
-            }
+            Self::UnknownServices { is_one_up: true, .. } => "one of them is up".to_owned(),
             Self::UnknownServices { has_skipped_rows: true, .. } => {
                 "are they in a row that is skipped?".to_owned()
             }

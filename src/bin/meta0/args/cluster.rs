@@ -4,11 +4,13 @@ use meta0::input::{ListOptions, Unit};
 use meta0::review::Drawback;
 use meta0::{Location, MissingLocation, Service, Topology};
 
+use super::confirm::REGISTER_AGAIN;
 use crate::cluster::planned::Added;
 use crate::cluster::topology::{find_service, takes_replicas};
 use crate::cluster::warnings::location_warnings;
 use crate::failure::Failure;
 use crate::input::{ANY_LOCATIONS, Input, READING};
+use crate::live::States;
 use crate::text::note::{About, Note};
 use crate::text::words::{agree, first_names};
 
@@ -71,7 +73,7 @@ impl Input {
     /// returns the notes about the list.
     pub(crate) fn read_topology(
         &self,
-        states: Option<&Self>,
+        states: Option<&States>,
     ) -> Result<(Topology, Vec<Note>), Failure> {
         let mut cluster = self.read_cluster(ANY_LOCATIONS, states)?;
         cluster.notes.retain(|note| note.about != UNIT && note.about != About::Other(READING));
@@ -82,7 +84,7 @@ impl Input {
     pub(crate) fn read_cluster(
         &self,
         options: ListOptions<'_>,
-        states: Option<&Self>,
+        states: Option<&States>,
     ) -> Result<Cluster, Failure> {
         let (services, mut facts) = self.read_list(options)?;
         let weight_source = services.size_key().map(str::to_owned);
@@ -98,8 +100,20 @@ impl Input {
             facts.notes.push(Note::fact(UNIT, format!("the unit of --weight is {}", unit.name())));
         }
         if let Some(states) = states {
-            let (current, _) = states.read_topology(None)?;
+            let (mut current, _) = states.list.read_topology(None)?;
             facts.notes.extend(self.open_again_note(&topology, &current));
+            let unregistered = states.unregistered(&topology, &current);
+            if !unregistered.is_empty() {
+                // As without the file, such a service is unknown. It is up, so the guards refuse to empty it.
+                facts.notes.push(unregistered_note(&unregistered));
+                let gone: Vec<_> =
+                    unregistered.iter().filter_map(|it| topology.find(it.address())).collect();
+                topology = topology.without(&gone);
+                let up =
+                    unregistered.iter().map(|it| Service::new(it.address(), it.location().clone()));
+                current = Topology::new(current.services().iter().cloned().chain(up))
+                    .map_err(|error| self.failure(&error))?;
+            }
             topology = topology.with_states_of(&current).map_err(|error| self.failure(&error))?;
         }
 
@@ -144,4 +158,13 @@ impl Input {
 /// Whether the location of a service is the host of its address.
 fn is_at_its_address(service: &Service) -> bool {
     *service.location() == Location::of_host(service.address())
+}
+
+/// The warning about the services of a file that answer, although the conscience lacks them.
+fn unregistered_note(services: &[Service]) -> Note {
+    let subject =
+        agree(services.len(), "service of the file answers", "services of the file answer");
+    let names = first_names(services.iter().map(Service::address));
+    Note::with_hint("list", format!("{subject}, but the conscience lacks {names}"), REGISTER_AGAIN)
+        .warning()
 }

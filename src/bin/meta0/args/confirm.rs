@@ -37,8 +37,13 @@ const MEND_ROWS: [&str; 2] = [
     "if the missing services are gone, remove their rows, or confirm with --unknown evacuate",
 ];
 
-const ADD_TO_LIST: [&str; 2] = [
-    "add these services to the file of --services, or leave out this option",
+/// What to do about a service that is up, and that the conscience lacks.
+pub(super) const REGISTER_AGAIN: &str = "if `openio cluster list meta1` lacks a service, start its conscience \
+    agent, and repeat the command when it is listed. A restarted conscience needs a minute";
+
+const ADD_TO_LIST: [&str; 3] = [
+    "if the file of --services lacks these services, add them, or leave out this option",
+    REGISTER_AGAIN,
     "to empty them, name them with --drain",
 ];
 

@@ -13,6 +13,7 @@ pub(crate) mod stale;
 mod stuck;
 mod upload;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -80,7 +81,29 @@ pub(crate) struct NamespaceArgs {
 
     /// The list of the namespace, if it says which services of a file are down or locked.
     #[arg(skip)]
-    pub(crate) states: Option<Input>,
+    pub(crate) states: Option<States>,
+}
+
+/// The list of services that a namespace has given.
+#[derive(Debug, Clone)]
+pub(crate) struct States {
+    pub(crate) list: Input,
+    pub(crate) namespace: Namespace,
+}
+
+impl States {
+    /// The services of a file that the `current` list lacks, although they answer. If no proxy can ask them, none
+    /// is known to be down.
+    pub(crate) fn unregistered(&self, file: &Topology, current: &Topology) -> Vec<Service> {
+        let is_lacking = |service: &&Service| current.find(service.address()).is_none();
+        let mut lacking: Vec<_> = file.services().iter().filter(is_lacking).cloned().collect();
+        if !lacking.is_empty() {
+            let down = self.namespace.find_down(lacking.iter().map(Service::address));
+            let down = BTreeSet::from_iter(down.unwrap_or_default());
+            lacking.retain(|service| !down.contains(service.address()));
+        }
+        lacking
+    }
 }
 
 /// Parses a time with units, or a number of seconds.

@@ -408,7 +408,21 @@ fn a_file_that_lacks_a_service_which_is_up_and_holds_bases_is_a_mistake() {
     list.retain(|service| service["addr"] != "d:1");
     lab.write("short.json", &json!(list).to_string());
 
-    assert_refused(&mut lab.live("rebalance --services short.json"), 2, "lists one of them as up");
+    assert_refused(&mut lab.live("rebalance --services short.json"), 2, "one of them is up");
     lab.server.namespace().stop("d:1");
     lab.stdout("rebalance --services short.json", 0);
+}
+
+#[test]
+fn a_service_of_the_file_that_the_conscience_lacks_is_emptied_only_if_it_does_not_answer() {
+    let lab = Lab::new();
+    let lacking = lab.server.namespace().id("a:1");
+    lab.server.namespace().deregister(lacking);
+    let command = "rebalance --services services.json --strict";
+
+    assert_refused(&mut lab.live(command), 2, "conscience agent");
+    assert!(lab.stdout("check --services services.json", 1).contains("the conscience lacks a:1"));
+
+    lab.server.namespace().stop("a:1");
+    assert!(lab.stdout(command, 0).contains("moves"));
 }

@@ -4,7 +4,7 @@ use super::RuleArgs;
 use super::rules_file::default_rules_file;
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::live::{Namespace, Proxy};
+use crate::live::{Namespace, Proxy, States};
 use crate::output::SOURCE;
 use crate::text::words::{escaped, quoted_option, quoted_path};
 
@@ -51,7 +51,8 @@ impl RuleArgs {
             *input = Some(self.list_of(&mut namespace)?);
             self.live.has_given_services = true;
         } else if has_list {
-            self.live.states = Some(self.list_of(&mut namespace)?);
+            let list = self.list_of(&mut namespace)?;
+            self.live.states = Some(States { list, namespace: namespace.clone() });
         }
         if let Some(input) = missing_mapping {
             let mapping = namespace.mapping()?.ok_or_else(|| namespace.without_mapping())?;
