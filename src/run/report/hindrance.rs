@@ -75,7 +75,8 @@ pub enum Hindrance {
     SingleReplica,
     /// The database has a single replica, whose file a run can't check. A copy empties such a database
     /// if the file is damaged: see [`RunOptions::restore`](crate::run::RunOptions::restore).
-    Unprobed {
+    #[serde(rename = "unprobed")]
+    OnlyFile {
         /// The service of the file.
         service: String,
     },
@@ -213,7 +214,7 @@ impl fmt::Display for Hindrance {
             Self::SingleReplica => f.write_str(
                 "this version of OpenIO can lose writes while it moves a single replica",
             ),
-            Self::Unprobed { service } => write!(
+            Self::OnlyFile { service } => write!(
                 f,
                 "the only file is on {}, and its copy would destroy it if it is damaged",
                 Shown(service)

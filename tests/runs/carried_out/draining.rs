@@ -183,7 +183,7 @@ impl Operator<'_> {
         for it in &runs.handled {
             if let Outcome::Stuck { reason, .. } = &it.outcome {
                 self.player.watch.may_restore |=
-                    matches!(reason, Hindrance::Unprobed { .. } | Hindrance::SingleReplica);
+                    matches!(reason, Hindrance::OnlyFile { .. } | Hindrance::SingleReplica);
                 self.restart_named(reason, &it.restart);
             }
         }

@@ -324,7 +324,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
             "save these files: they may be the only data, and no option removes them",
             "if the directory is out of date, restart its services and repeat the command",
         ],
-        Hindrance::Unprobed { .. } => &ONLY_FILE,
+        Hindrance::OnlyFile { .. } => &ONLY_FILE,
         Hindrance::SingleReplica => &[
             ONLY_FILE[0],
             "only if each file is ok, stop all clients, and repeat the command with --clients-stopped --restore",

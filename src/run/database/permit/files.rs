@@ -35,7 +35,7 @@ impl CopyFile {
         }
         // The check of a copy renames a damaged file, and no other check is harmless. A write can meet
         // the damage too. A local copy that fails leaves the database locked until its service restarts.
-        require(row.len() > 1 || goal.restore, Hindrance::Unprobed { service: sender.clone() })?;
+        require(row.len() > 1 || goal.restore, Hindrance::OnlyFile { service: sender.clone() })?;
         Ok(Self {
             sender,
             receiver: receiver.clone(),
