@@ -18,7 +18,7 @@ use ureq::unversioned::transport::NextTimeout;
 type Lookup = fn(&str) -> io::Result<Vec<SocketAddr>>;
 
 /// Keeps the addresses of each host until a request to it fails. The resolver of `ureq` starts a thread
-/// for each request, and aborts the program if it gets none.
+/// and a lookup for each request.
 #[derive(Debug, Clone)]
 pub(super) struct Addresses {
     known: Arc<Mutex<HashMap<String, Vec<SocketAddr>>>>,
