@@ -118,7 +118,7 @@ fn the_late_copy_of_a_killed_run_is_awaited_before_a_replica_is_left_alone() {
 }
 
 #[test]
-fn a_returned_peer_that_a_client_wakes_loses_only_what_the_manual_says() {
+fn known_gap_a_returned_peer_that_a_client_wakes_loses_a_write() {
     assert_all_hold(&[
         r#"{"bases": [{"past": "Written"}], "batch": 200, "digits": 1, "jobs": 1, "legs":
             [{"incidents": [["link", {"PushLost": 0}], ["flush", "Kill"]], "pause": 100, "scope":
@@ -148,7 +148,7 @@ fn a_base_stays_near_the_row_of_a_frozen_meta0() {
 }
 
 #[test]
-fn a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_only_what_the_manual_says() {
+fn known_gap_a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_a_write() {
     assert_all_need(
         Excuse::Flaw(Flaw::StaleRow),
         &[r#"{"bases": [{"first": 1, "past": "Unused"}, {"past": "Stale"}], "batch": 2,

@@ -6,7 +6,7 @@ use crate::namespace::Flaw;
 
 /// Services restart in quick succession while the second run makes its first checks.
 #[test]
-fn a_slave_that_keeps_a_rolled_back_write_loses_only_what_the_manual_says() {
+fn known_gap_a_slave_that_keeps_a_rolled_back_write_loses_a_write() {
     assert_all_need(
         Excuse::Flaw(Flaw::RolledBack),
         &[r#"{"bases": [{"past": "Written", "surplus": -1}, {"first": 3, "is_only_resized": true,
