@@ -62,9 +62,12 @@ impl RunOptions {
         Self { proxies: proxies.clamp(1, u16::MAX.into()), ..self }
     }
 
-    /// All addresses of these proxies, each as `IP:PORT`. A plan or a move of containers then ends with
+    /// The address of each of these proxies, as `IP:PORT`. A plan or a move of containers then ends with
     /// [`RunError::UnnamedProxies`](crate::run::RunError::UnnamedProxies) if the conscience lists another
     /// proxy as up.
+    ///
+    /// For a host name with several addresses, give them all, joined by commas. They count only if the
+    /// conscience lists exactly one of them, since a flush reaches only one.
     #[must_use]
     pub fn proxy_addresses(self, addresses: impl IntoIterator<Item: ToString>) -> Self {
         let addresses = addresses.into_iter().map(|address| address.to_string()).collect();

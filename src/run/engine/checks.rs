@@ -1,11 +1,13 @@
 //! The checks of proxies and services that every run makes before its first change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::{Either, Itertools};
 
 use super::deadline::Retry;
 use super::hanging::{info, note};
 use super::state::Handle;
-use crate::cluster::{Digits, Service};
+use crate::cluster::Digits;
 use crate::plan::course::Peers;
 use crate::proxy::status::{AVOIDED, NO_SUCH_TYPE, is_hanging, is_silence};
 use crate::proxy::{AdminRequest, Answer, Cause, Meta2Request, Request};
@@ -164,15 +166,28 @@ pub(in crate::run) async fn check_all_proxies_named<O: Send>(
     };
     let request = Request::Meta2(Meta2Request::services("oioproxy"));
     let listed = match ask(handle, 0, &request).await {
-        Answer::Services(listed) => listed,
+        Answer::Services(listed) => Vec::from_iter(listed),
         // OpenIO works without proxies in its conscience.
         Answer::Error { status: NO_SUCH_TYPE, .. } => return Ok(()),
         answer => return Err(RunError::proxy(0, &request, &answer)),
     };
 
-    let up = listed.into_iter().filter(Service::is_up).map(|proxy| proxy.address().to_owned());
-    let addresses = Vec::from_iter(&up.collect::<Peers>() - &named);
-    if addresses.is_empty() { Ok(()) } else { Err(RunError::UnnamedProxies { addresses }) }
+    // A flush reaches only one of the addresses of a host name.
+    let is_listed = |address: &&str| listed.iter().any(|proxy| proxy.address() == *address);
+    let flushed =
+        named.iter().filter_map(|all| all.split(',').filter(is_listed).exactly_one().ok());
+    let flushed: BTreeSet<_> = flushed.collect();
+    let unnamed = listed.iter().filter(|proxy| !flushed.contains(proxy.address()));
+    let (up, down): (Peers, Peers) = unnamed.partition_map(|proxy| {
+        let address = proxy.address().to_owned();
+        if proxy.is_up() { Either::Left(address) } else { Either::Right(address) }
+    });
+    handle.with(|state| state.report.down_proxies = down);
+    if up.is_empty() {
+        Ok(())
+    } else {
+        Err(RunError::UnnamedProxies { addresses: Vec::from_iter(up) })
+    }
 }
 
 /// The digits in the settings of a proxy.

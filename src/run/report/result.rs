@@ -76,6 +76,11 @@ pub struct RunReport {
     pub other_peers: Vec<Base>,
     /// The proxies that missed the last flush, counted from 0.
     pub unflushed: Vec<usize>,
+    /// The proxies that the conscience lists as down, and whose
+    /// [addresses](crate::run::RunOptions::proxy_addresses) the options lack. One that still serves clients
+    /// was not flushed, and needs a restart.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub down_proxies: BTreeSet<String>,
     /// The number of copies that ran into the time-out of the proxy.
     pub slow_copies: usize,
     /// The meta2 services for which a run on containers has gone on without a replica of their index,
@@ -103,7 +108,8 @@ impl fmt::Debug for RunReport {
             done, left, stopped, failure, stuck: Brief(stuck),
             under_replicated: Brief(under_replicated), down_in_mapping,
             old_copies: Brief(old_copies), newer_copies: BriefMap(newer_copies),
-            renamed: BriefMap(renamed), other_peers: Brief(other_peers), unflushed, slow_copies,
+            renamed: BriefMap(renamed),
+            other_peers: Brief(other_peers), unflushed, down_proxies, slow_copies,
             skipped_indexes, down_in_directory, unlisted, has_failed_database,
         }}
     }

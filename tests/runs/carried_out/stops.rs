@@ -108,6 +108,21 @@ fn is_store(call: &Call) -> bool {
 }
 
 #[test]
+fn a_host_name_vouches_only_for_a_single_listed_proxy() {
+    let unnamed = |named: &[&str]| {
+        let mut player = moving("12: b c d", Settings::default());
+        player.stage.namespace.listed_proxies = vec![("p:1".into(), true), ("q:1".into(), true)];
+        match player.play(&options().proxy_addresses(named), &[]).unwrap().unwrap() {
+            Err(RunError::UnnamedProxies { addresses, .. }) => addresses.join(" "),
+            result => format!("complete: {}", result.unwrap().is_complete()),
+        }
+    };
+    assert_eq!(unnamed(&["p:1,q:1"]), "p:1 q:1");
+    assert_eq!(unnamed(&["p:1,q:1", "p:1"]), "q:1");
+    assert_eq!(unnamed(&["p:1,unlisted:1", "q:1"]), "complete: true");
+}
+
+#[test]
 fn a_run_does_not_go_on_beside_one_that_has_overtaken_the_store_of_its_mark() {
     let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
     let [mut slow, mut quick] = ["slow", "quick"].map(|name| Stepped::new(&plan, name));

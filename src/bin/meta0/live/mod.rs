@@ -228,18 +228,14 @@ impl Namespace {
 
     /// The addresses of the proxies, for a run that has to flush them all.
     pub(crate) fn proxy_addresses(&self) -> impl Iterator<Item = String> {
-        self.proxies.iter().flat_map(|proxy| proxy.addresses(self.timeout))
+        self.proxies.iter().map(|proxy| proxy.addresses(self.timeout))
     }
 
     /// The failure for a command that needs a mapping, if meta0 lists no base.
     pub(crate) fn without_mapping(&self) -> Failure {
-        let mut driver = self.empty_list_driver();
-        while driver.run.progress().parts_done < FILE_SAMPLE {
-            match driver.step(|_| {}) {
-                Some(Event::End(Ok(_))) => break,
-                Some(Event::End(Err(error))) => return Failure::of_note(empty_list_note(&error)),
-                Some(Event::Preview(_)) | None => {}
-            }
+        let mut driver = Driver::new(Run::explain_empty_list(&self.options()), self, 8);
+        if let Event::End(Err(error)) = driver.until_event(|_| {}) {
+            return Failure::of_note(empty_list_note(&error));
         }
         Failure::new(format!("the namespace {} has no mapping yet", escaped(&self.name))).hint(
             "only if it has never had one: `meta0 bootstrap --upload` gives it a first mapping",

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fmt, thread};
 
+use itertools::Itertools;
 use meta0::PrefixMapping;
 use meta0::parts::JsonError;
 use meta0::proxy::{AdminRequest, Answer, Request};
@@ -221,12 +222,12 @@ impl Proxy {
         result.inspect_err(|_| addresses.forget(self.host()))
     }
 
-    /// The addresses by which the conscience can list this proxy. A failed lookup gives none, so a run
-    /// takes the proxy for unnamed, and doesn't start.
-    pub(super) fn addresses(&self, timeout: Duration) -> Vec<String> {
+    /// The addresses by which the conscience can list this proxy, joined by commas. A failed lookup gives none,
+    /// so a run takes the proxy for unnamed, and doesn't start.
+    pub(super) fn addresses(&self, timeout: Duration) -> String {
         let found =
             Addresses::default().of(self.host(), timeout.min(CONNECT_TIME)).unwrap_or_default();
-        found.iter().map(ToString::to_string).collect()
+        found.iter().unique().join(",")
     }
 
     /// `HOST:PORT`.

@@ -1,5 +1,6 @@
 //! Notes about a run that is under way or was interrupted, and about proxies that don't answer.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use meta0::Service;
@@ -10,7 +11,7 @@ use crate::cluster::topology::find_service;
 use crate::input::Placement;
 use crate::live::{Namespace, unix_time};
 use crate::text::note::Note;
-use crate::text::words::{agree, quoted_option, quoted_path};
+use crate::text::words::{agree, first_names, quoted, quoted_option, quoted_path};
 
 /// What to do about half-changed bases.
 pub(crate) const SETTLE: &str =
@@ -106,13 +107,21 @@ pub(crate) fn unnamed_hints(namespace: &Namespace, unnamed: &[String]) -> [Strin
     let named = namespace.proxies.iter().map(ToString::to_string);
     let all: Vec<_> = named.chain(unnamed.iter().cloned()).collect();
     [
-        format!("name every proxy, here or in the rules file: {}", quoted_option("--proxy", &all.join(","))),
-        "if you have named a proxy by another address, use the listed one, on a machine that reaches it"
-            .to_owned(),
-        "if a proxy is dead or hangs, kill it. Repeat the command when `openio cluster list oioproxy` \
-         lists it as down, which can take minutes"
+        format!("only if the proxy is dead: {}", deregister_hint(unnamed.first().map_or("ADDRESS", String::as_str))),
+        format!("otherwise name every proxy, here or in the rules file: {}", quoted_option("--proxy", &all.join(","))),
+        "if you have named a proxy by another address, or by a host name of several proxies, use the listed \
+         address, on a machine that reaches it"
             .to_owned(),
     ]
+}
+
+/// How to make the conscience forget a dead proxy. It takes minutes by itself, or never happens.
+pub(crate) fn deregister_hint(address: &str) -> String {
+    format!(
+        "run `openio cluster deregister oioproxy {}`, wait 10 s, and repeat the command. Kill a proxy that \
+         hangs first",
+        quoted(address)
+    )
 }
 
 /// A note for each proxy that has missed the last flush of a run.
@@ -123,4 +132,21 @@ pub(crate) fn unflushed_notes(namespace: &Namespace, report: &RunReport) -> Vec<
         Note::with_hint("unflushed", text, "restart this proxy, or repeat the command")
     };
     report.unflushed.iter().map(note).collect()
+}
+
+/// The warning about proxies that a run has left out, since the conscience lists them as down.
+pub(crate) fn down_proxies_note(addresses: &BTreeSet<String>) -> Option<Note> {
+    let first = addresses.first()?;
+    let subject = agree(
+        addresses.len(),
+        "proxy is listed as down, and was",
+        "proxies are listed as down, and were",
+    );
+    let text = format!("{subject} not flushed: {}", first_names(addresses));
+    let gone =
+        format!("if it is gone for good: `openio cluster deregister oioproxy {}`", quoted(first));
+    let note = Note::new("down_proxies", text)
+        .because("a proxy still serves clients if only its conscience agent has stopped")
+        .hint("if such a proxy runs, restart it now. Until then, its clients get errors for what has moved");
+    Some(note.hint(gone).warning())
 }

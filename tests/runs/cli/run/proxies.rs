@@ -34,6 +34,30 @@ fn a_proxy_that_is_down_needs_no_name_and_a_host_name_counts_for_its_address() {
 }
 
 #[test]
+fn the_first_hint_for_a_dead_proxy_works() {
+    let (lab, [first, second]) = listing(true);
+    let command = format!("plan run plan.json --yes --proxy {first}");
+
+    let error = complaint(&mut lab.meta0(&command), 2);
+
+    let hint = error.lines().find(|line| line.contains("hint")).unwrap();
+    assert!(hint.contains(&format!("`openio cluster deregister oioproxy {second}`")), "{error}");
+    lab.server.namespace().listed_proxies.pop();
+    assert!(!lab.meta0(&command).assert().code(0).to_string().contains(&second));
+}
+
+#[test]
+fn the_report_names_a_proxy_that_is_listed_as_down_and_not_flushed() {
+    let (lab, [first, second]) = listing(false);
+
+    let output = lab.meta0(&format!("plan run plan.json --yes --proxy {first}")).unwrap();
+
+    let report = String::from_utf8(output.stdout).unwrap();
+    assert!(report.contains(&format!("not flushed: {second}")), "{report}");
+    assert!(report.contains("restart it"), "{report}");
+}
+
+#[test]
 fn a_failed_list_of_proxies_does_not_show_that_all_are_named() {
     let (lab, _) = listing(true);
     lab.server.before_request(|_, request| match request.parameter("type").as_deref() {

@@ -143,6 +143,8 @@ pub(super) struct Groups {
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
+    /// The proxies that the conscience lists as down, and that were not flushed.
+    pub(super) down_proxies: BTreeSet<String>,
     /// The containers with a damaged file, by the service that has renamed the file.
     renamed: BTreeMap<String, Group>,
 }

@@ -16,7 +16,7 @@ use crate::args::Format;
 use crate::commands::meta2::volume::{CORRUPTED, Volume};
 use crate::failure::Failure;
 use crate::input::containers::to_line;
-use crate::live::running::unflushed_notes;
+use crate::live::running::{down_proxies_note, unflushed_notes};
 use crate::live::{Namespace, rounded};
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{self, Report, Verdict};
@@ -169,6 +169,7 @@ impl<'a> Tally<'a> {
     /// Adds the notes and the numbers of a run that has ended.
     fn add_report(&mut self, report: RunReport, workload: &Workload) {
         self.groups.down_meta1.extend(report.down_in_directory.iter().cloned());
+        self.groups.down_proxies.extend(report.down_proxies.iter().cloned());
         self.other_problems.extend(unflushed_notes(self.namespace, &report));
         // A stopped run may not have reached the containers that name the service.
         if !report.stopped {
@@ -321,6 +322,7 @@ impl<'a> Tally<'a> {
             .notes(problems.into_iter().map(Note::problem))
             .notes(self.groups.renamed_notes())
             .notes(self.groups.earlier_notes())
+            .notes(down_proxies_note(&self.groups.down_proxies))
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);
         report.earlier_notes = self.risks;

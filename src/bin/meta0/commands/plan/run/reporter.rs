@@ -14,7 +14,8 @@ use crate::args::Format;
 use crate::commands::plan::{CLOSED_RECEIVERS, NEW_PLAN};
 use crate::failure::Failure;
 use crate::live::running::{
-    STOP_FOR_REPAIR, conf_note, killed_hint, mark_note, unflushed_notes, unnamed_hints,
+    STOP_FOR_REPAIR, conf_note, deregister_hint, down_proxies_note, killed_hint, mark_note,
+    unflushed_notes, unnamed_hints,
 };
 use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
@@ -146,6 +147,10 @@ impl Reporter<'_> {
                         omitted proxy before clients use it again. Until then, the services that use \
                         it can't receive bases";
             hints.push(omit.to_owned());
+            hints.push(format!(
+                "if it is dead, and the conscience lists it, also {}",
+                deregister_hint("IP:PORT")
+            ));
         }
         nothing_changed(format!("{}: {message}", proxies[place])).hints(hints)
     }
@@ -361,6 +366,7 @@ impl Reporter<'_> {
             notes.push(Note::with_hint("half_changed", text, hint));
         }
         notes.extend(unflushed_notes(self.namespace, report));
+        notes.extend(down_proxies_note(&report.down_proxies));
         notes
     }
 }
