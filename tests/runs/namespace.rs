@@ -141,6 +141,8 @@ pub(crate) struct Namespace {
     up: Set,
     /// The services that were unreachable at some time since the last run began.
     absent: Set,
+    /// The services that were unreachable at some time before that.
+    absent_earlier: Set,
     /// The number of runs that have begun.
     runs: usize,
     meta0s: Meta0s,
@@ -187,6 +189,7 @@ impl Namespace {
             delays_a_copy: false,
             up: Set::EMPTY,
             absent: Set::EMPTY,
+            absent_earlier: Set::EMPTY,
             runs: 0,
             meta0s: Meta0s::default(),
             sleepers: Vec::new(),

@@ -66,12 +66,20 @@ pub(super) struct Replica {
 pub(super) struct Member {
     /// Whether the service has dealt with this election since its start.
     pub(super) exists: bool,
+    /// The sequence number of its latest node in `ZooKeeper`.
+    pub(super) id: u64,
+    /// Whether it has lost its session as a slave, and so goes on showing that number.
+    pub(super) keeps_id: bool,
+    /// The cached peers with which it goes on after a hang that has not ended its session.
+    pub(super) resumes_with: Option<Set>,
     /// The times of the first entry that its log shows, and of the latest time that it lost, as the master, its
     /// session with `ZooKeeper`.
     pub(super) created_at: u64,
     pub(super) disconnected_at: Option<u64>,
     /// The time at which it first became a slave since `created_at`.
     pub(super) settled_at: Option<u64>,
+    /// The time at which it last became a slave since then.
+    pub(super) followed_at: Option<u64>,
     /// The cached peers, with the service itself. Empty unless it is in the queue.
     pub(super) peers: Set,
     /// Whether it has compared its version with that of the first in the queue.

@@ -27,6 +27,8 @@ pub(crate) enum Absence {
     Restart,
     /// Its log doesn't show this.
     Hang,
+    /// Its disk stalls through both writes, and it commits the first one late. It answers all the while.
+    Stall,
     /// It restarts. Then the master restarts too, misses a write, and fetches from this slave.
     RestartAsMaster,
 }
@@ -53,6 +55,8 @@ pub(crate) struct Defects {
     pub(crate) is_meta0_masterless: bool,
     /// The services that reject all requests because of errors of their disks.
     pub(super) failing: Set,
+    /// The slaves whose answers to a change come after the time-out of their master.
+    pub(super) stalled: Set,
     /// The frozen services that still answer the requests which need no disk.
     pub(super) hung: Set,
     /// The services whose orphan nodes only a restart deletes.
@@ -97,14 +101,14 @@ impl Namespace {
     }
 
     /// Three faults leave a slave with other data under the version of its master. The slave is given by
-    /// its place among the peers. Nothing happens unless the base has a master and three slaves.
+    /// its place among the peers. Nothing happens unless the base has a master and three slaves. A stall
+    /// needs only two slaves.
     pub(crate) fn mislead_slave(&mut self, base: Base, place: usize, absence: Absence) -> bool {
         let Some(master) = self.master(base) else { return false };
         let peers = self.databases[base.index()].cached_peers(master);
         let slaves = (peers & self.up & self.holders(base)) - Set::of(master);
-        let Some(slave) = slaves.iter().nth(place).filter(|_| slaves.len() == 3) else {
-            return false;
-        };
+        let is_possible = slaves.len() == 3 || (slaves.len() == 2 && absence == Absence::Stall);
+        let Some(slave) = slaves.iter().nth(place).filter(|_| is_possible) else { return false };
         let misled = self.address(slave).to_owned();
         let others: Vec<_> =
             (slaves - Set::of(slave)).iter().map(|it| self.address(it).to_owned()).collect();
@@ -112,15 +116,23 @@ impl Namespace {
         for address in &others {
             self.stop(address);
         }
+        if absence == Absence::Stall {
+            self.defects.stalled.insert(slave);
+        }
         self.write(0, base).ok();
         match absence {
-            Absence::Hang => self.freeze(slave, HANG),
+            Absence::Stall => {}
+            Absence::Hang => {
+                self.freeze(slave, HANG);
+                self.databases[base.index()].member(slave).resumes_with = Some(peers);
+            }
             Absence::Restart | Absence::RestartAsMaster => self.stop(&misled),
         }
         for address in &others {
             self.start(address);
         }
         self.write(0, base).ok();
+        self.defects.stalled.remove(slave);
         if absence != Absence::Hang {
             self.start(&misled);
         }

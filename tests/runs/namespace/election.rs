@@ -87,6 +87,7 @@ impl Namespace {
             return Some(member.peers);
         }
         let peers = match offered {
+            _ if let Some(peers) = member.resumes_with.take() => peers,
             Some(peers) if !member.exists && self.settings.release.passes_peers() => peers,
             _ => self.look_up_peers(base, service)?,
         };
@@ -101,7 +102,11 @@ impl Namespace {
         if peers.len() == 1 {
             return Some(peers);
         }
-        database.member(service).peers = peers;
+        let member = database.member(service);
+        member.peers = peers;
+        if !std::mem::take(&mut member.keeps_id) {
+            member.id = time;
+        }
         let place = database.queue.len();
         database.queue.push(service);
         for peer in ((peers & self.up) - Set::of(service)).iter() {
@@ -141,9 +146,11 @@ impl Namespace {
         if self.settings.release < Release::Master {
             let time = self.next_log_time();
             let member = self.databases[base].member(service);
-            (member.created_at, member.settled_at) = (time, None);
+            (member.created_at, member.settled_at, member.followed_at) = (time, None, None);
         }
         let database = &mut self.databases[base];
+        let member = database.member(service);
+        (member.keeps_id, member.resumes_with) = (false, None);
         if database.dequeue(service) && database.member(service).awaited_until > self.now {
             self.join(base, service, None);
         }
@@ -233,6 +240,7 @@ impl Namespace {
             member.awaited_until = Duration::ZERO;
             if !std::mem::replace(&mut member.is_slave, true) {
                 member.settled_at.get_or_insert(time);
+                member.followed_at = Some(time);
                 member.fetch = member.fetch.map(|it| Fetch { is_past: true, ..it });
                 if database.is_behind(slave, first) {
                     self.fetch(base, slave, None);

@@ -57,6 +57,7 @@ impl Namespace {
             if database.dequeue(service) {
                 database.member(service).has_resigned &= !was_master;
                 // The end of its session resets only a master.
+                database.member(service).keeps_id = !was_master;
                 if was_master {
                     database.member(service).disconnected_at = Some(time);
                 }

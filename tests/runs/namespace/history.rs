@@ -139,7 +139,9 @@ impl Namespace {
     /// A run begins. Returns its number.
     pub(crate) fn begin_run(&mut self) -> usize {
         let is_absent = |service: &Id| !self.up.has(*service) || !self.seems_up(*service);
-        self.absent = (0..self.hosts.len()).filter(is_absent).collect();
+        let absent = (0..self.hosts.len()).filter(is_absent).collect();
+        self.absent_earlier = self.ever_absent();
+        self.absent = absent;
         self.runs += 1;
         self.runs
     }
@@ -148,6 +150,11 @@ impl Namespace {
     pub(crate) fn was_absent(&mut self, address: &str) -> bool {
         let service = self.id(address);
         self.absent.has(service)
+    }
+
+    /// The services that were unreachable at any time.
+    pub(crate) fn ever_absent(&self) -> Set {
+        self.absent_earlier | self.absent
     }
 
     /// Another plan begins. None of its links is the way back of a base that started empty.

@@ -414,8 +414,9 @@ impl Namespace {
         let master = first.filter(|_| state == "SLAVE").map(|first| self.address(first));
         let master = master.map_or("null".to_owned(), |address| format!("\"{address}\""));
         let url = self.address(service);
+        let id = if member.peers.is_empty() { "null".to_owned() } else { member.id.to_string() };
         let mut text = format!(
-            r#"{{"local":{{"url":"{url}","state":"{state}"}},"master":{{"url":{master}}},"peers":"#
+            r#"{{"local":{{"id":{id},"url":"{url}","state":"{state}"}},"master":{{"url":{master}}},"peers":"#
         );
         if member.peers.is_empty() {
             text.push_str("null");
@@ -426,7 +427,9 @@ impl Namespace {
         if member.has_resigned && state != "MASTER" {
             log.push((0, "MASTER:LEAVE_REQ:LEAVING"));
         }
-        log.extend(member.settled_at.map(|time| (time, "CHECKING_MASTER:GETVERS_OK:SLAVE")));
+        log.extend((!member.peers.is_empty()).then_some((member.id, "NONE:NONE:CREATING")));
+        let slave_times = member.settled_at.into_iter().chain(member.followed_at);
+        log.extend(slave_times.map(|time| (time, "CHECKING_MASTER:GETVERS_OK:SLAVE")));
         if let Some(fetch) = member.fetch.filter(|fetch| fetch.at >= member.created_at) {
             log.push((
                 fetch.at,

@@ -70,8 +70,10 @@ struct Answers {
     applied: Set,
     behind: Set,
     ahead_by_one: Set,
-    /// All that are up and have not applied it.
+    /// All that have answered and have not applied it.
     refused: Set,
+    /// Those that apply it after the master has stopped waiting.
+    late: Set,
 }
 
 impl Namespace {
@@ -112,13 +114,15 @@ impl Namespace {
             let is_managed = self.join(base, peer, None).is_some();
             let database = &mut self.databases[base];
             let file = database.file(peer).filter(|_| is_managed);
+            let is_stalled = self.defects.stalled.has(peer);
             match file.map(|file| change.lead(file, before)) {
                 Some((0, 0)) => {
                     change.apply_and_count(database.open(peer));
-                    answers.applied.insert(peer);
+                    if is_stalled { &mut answers.late } else { &mut answers.applied }.insert(peer);
                     self.record_twin(base, peer, before);
                     continue;
                 }
+                _ if is_stalled => continue,
                 Some((0.., 1)) => answers.ahead_by_one.insert(peer),
                 // A service that doesn't manage the base counts as behind, and so gets the file.
                 None | Some((_, ..=0)) => answers.behind.insert(peer),
@@ -133,7 +137,7 @@ impl Namespace {
             if let Change::Write(write) = change {
                 self.record_write(base, master, write);
             }
-        } else if answers.applied.len() > 1 {
+        } else if (answers.applied | answers.late).len() > 1 {
             note!(self, "  the master of {} rolls back what a slave keeps", self.base(base));
             if answers.ahead_by_one.is_empty() {
                 let database = &mut self.databases[base];
