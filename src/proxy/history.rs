@@ -4,10 +4,14 @@
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct History {
+    /// The sequence number of its node in `ZooKeeper`, which the answer has next to the log.
+    pub(crate) id: Option<i64>,
     pub(crate) fetch: Fetch,
     /// Whether the service was the master, and gave that role up by leaving the election. A service
     /// also leaves when it renames its file.
     pub(crate) has_resigned: bool,
+    /// Whether it has not followed a master since it last joined the election.
+    pub(crate) has_won_at_once: bool,
     /// The service has run since this time on its own clock, and has lost no session with `ZooKeeper` as
     /// a master. The log of a slave doesn't show such a loss.
     pub(crate) unbroken_since: u64,
@@ -63,9 +67,13 @@ impl History {
         let unbroken = || transitions.iter().take_while(|entry| entry.event != "DISCONNECTED");
         let roles = unbroken().filter(|entry| matches!(entry.new_state, "SLAVE" | "MASTER"));
         let mut fetches = unbroken().filter(|entry| entry.event == "SYNC_OK");
+        let mut states = transitions.iter().map(|entry| entry.new_state);
         Self {
+            id: None,
             fetch: latest_fetch(&transitions),
             has_resigned: has_resigned(&transitions),
+            has_won_at_once: states.find(|state| matches!(*state, "CREATING" | "ASKING" | "SLAVE"))
+                == Some("CREATING"),
             unbroken_since: unbroken().filter_map(|entry| entry.time).last().unwrap_or(u64::MAX),
             settled_at: roles.filter_map(|entry| entry.time).last(),
             fetched_at: fetches.find_map(|entry| entry.time),

@@ -245,6 +245,7 @@ struct Election {
 
 #[derive(Deserialize)]
 struct Member {
+    id: Option<i64>,
     state: String,
 }
 
@@ -263,6 +264,7 @@ impl Peer<'_> {
             && let Ok(election) = serde_json::from_str::<Election>(json)
         {
             answer.history = History::read(&election.log.unwrap_or_default());
+            answer.history.id = election.local.id;
             // In these states, a service reads the peers again before it uses them.
             if !matches!(election.local.state.as_str(), "NONE" | "FAILED") {
                 answer.election = election.peers;

@@ -113,7 +113,7 @@ pub enum Request {
         /// The services whose old copies must be kept. `None` leaves this list as it is.
         kept: Option<Vec<String>>,
     },
-    /// [`SetPeers`](Self::SetPeers) at the end of a move. It also deletes the
+    /// [`SetPeers`](Self::SetPeers) at the end of a move. It also replaces the
     /// [name of the receiver](Self::Announce).
     #[non_exhaustive]
     SetFinalPeers {
@@ -121,6 +121,8 @@ pub enum Request {
         base: Base,
         /// All its services.
         peers: Vec<String>,
+        /// The name with what a later run has to know of the election. An empty text deletes it.
+        receiver: String,
     },
     /// Copy a base. This overwrites the file of the receiver.
     Copy {
@@ -205,9 +207,9 @@ impl Request {
                 }
                 Some(json!({"system": system}).to_string())
             }
-            Self::SetFinalPeers { peers, .. } => {
-                Some(json!({"system": {RECEIVER_KEY: "", PEERS_KEY: peers.join(",")}}).to_string())
-            }
+            Self::SetFinalPeers { peers, receiver, .. } => Some(
+                json!({"system": {RECEIVER_KEY: receiver, PEERS_KEY: peers.join(",")}}).to_string(),
+            ),
             Self::Announce { receiver, .. } => {
                 Some(json!({"system": {RECEIVER_KEY: receiver}}).to_string())
             }

@@ -19,7 +19,10 @@ pub(super) fn record(handle: &Handle, base: Base, outcome: Option<Outcome>) {
         inherit_cause(&mut state.own.jobs, base, &mut outcome);
         state.count_failure(outcome.hindrance.as_ref(), "bases", exchange.now);
         for service in &outcome.renamed {
-            add_renamed(&mut state.report, service, base);
+            add_base(&mut state.report.renamed, service, base);
+        }
+        for service in &outcome.kept_after_restarts {
+            add_base(&mut state.report.kept_after_restarts, service, base);
         }
         for (service, table) in std::mem::take(&mut outcome.newer) {
             state.report.newer_copies.entry(service).or_default().insert(base, table);
@@ -43,9 +46,9 @@ fn inherit_cause(jobs: &mut Jobs, base: Base, outcome: &mut Outcome) {
     }
 }
 
-/// Records that a service has renamed its file of a base.
-fn add_renamed(report: &mut RunReport, service: &str, base: Base) {
-    let bases = report.renamed.entry(service.to_owned()).or_default();
+/// Adds a base to the ascending bases of a service.
+fn add_base(by_service: &mut BTreeMap<String, Vec<Base>>, service: &str, base: Base) {
+    let bases = by_service.entry(service.to_owned()).or_default();
     if let Err(place) = bases.binary_search(&base) {
         bases.insert(place, base);
     }

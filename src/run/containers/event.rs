@@ -182,6 +182,10 @@ pub struct Handled {
     /// deleted, or has lost all its other files, and a client has created it again. The copies are kept.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier_copies: Vec<String>,
+    /// The services whose old copies are kept because the master and another peer were away during the move.
+    /// Only such a copy may have an acknowledged write.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kept_after_restarts: Vec<String>,
     /// The reason why an index was not corrected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub index_failure: Option<String>,

@@ -12,6 +12,9 @@ use crate::run::report::Hindrance;
 /// Changes the peers to `next`, which is adjacent to the row and to the lists of the master.
 pub(super) fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision {
     let View { facts, row, .. } = *view;
+    if let Some(step) = link_witness(view, lead) {
+        return Ok(step);
+    }
     if let Some(step) = prepare(view, lead, next)? {
         return Ok(step);
     }
@@ -32,6 +35,27 @@ pub(super) fn change(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decision
         }
     }
     store_link_and_elect(view, lead, next)
+}
+
+/// The step that puts a dropped [witness](super::restarts) back into the row, if several slaves have to fetch from
+/// it. A slave that has restarted with the new peers follows no master outside the row. A job does this once.
+fn link_witness(view: &View<'_>, lead: &Lead<'_>) -> Option<Step> {
+    let View { facts, goal, row } = *view;
+    let doubted: Peers = row.iter().filter(|peer| facts.is_doubted(peer)).cloned().collect();
+    // After the election, the others can refresh a single slave.
+    let is_disturbed =
+        !doubted.is_empty() && (&doubted | &facts.memory.trails.refreshed).len() >= 2;
+    let is_needed = facts.is_witness_ending(lead) && !row.contains(lead.master) && is_disturbed;
+    let is_allowed =
+        goal.is_advancing && goal.passes(&lead.cached) && !facts.memory.has_linked_witness;
+    if !is_needed || !is_allowed {
+        return None;
+    }
+    let link = Link::check(facts, goal, &lead.cached).ok()?;
+    Some(Step::of(vec![
+        Action::Link(link),
+        Action::Leave(&doubted & &facts.members(|peers| *peers != lead.cached)),
+    ]))
 }
 
 /// The services of `next` that neither the row nor the master names.
@@ -117,7 +141,7 @@ fn copy(view: &View<'_>, lead: &Lead<'_>, next: &Peers, receiver: &String) -> De
     if let Some(step) = view.read_strays(lead, only(receiver)) {
         return Ok(step);
     }
-    let mut actions = vec![Action::Announce(facts.announcement(row, receiver))];
+    let mut actions = vec![Action::Announce(facts.notice(row).text(receiver))];
     if row.len() == 1 && lead.content.peers.is_none() {
         // The peers tell this file from the one that replaces it if it fails its check.
         actions.push(Action::StorePeers(StorePeers::again(facts)?));
@@ -161,7 +185,7 @@ fn store_link_and_elect(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Decis
     if next != row {
         actions.push(Action::Link(Link::check(facts, goal, next)?));
         // A link takes seconds, in which peers can restart.
-        if !goal.has_local_reads && (row | next).len() >= RISKY_PEERS {
+        if (next.is_subset(row) || !goal.has_local_reads) && (row | next).len() >= RISKY_PEERS {
             actions.push(Action::ReadLogs(row | next));
         }
     }

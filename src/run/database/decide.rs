@@ -81,6 +81,12 @@ fn respond(view: &View<'_>) -> Decision {
             Ok(Step::against(Hindrance::NoMaster, view.favour(&service)))
         }
         Situation::SameVersionOtherPeers(service) => outdate(view, &lead()?, service),
+        Situation::Unrefreshed(service) if facts.history(&service).fetch == Fetch::Running => {
+            Err(Hindrance::Behind { service })
+        }
+        Situation::Unrefreshed(slave) => {
+            Ok(Step::of(vec![Action::Fetch(FetchFile::check(facts, &slave)?)]))
+        }
         Situation::Changing(next) | Situation::Replaced(next) | Situation::Ready(next) => {
             change(view, &lead()?, &next)
         }
@@ -148,7 +154,7 @@ fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succes
     let mut actions = Vec::new();
     if lead.content.receiver.is_none() {
         // The name tells this database from a new one, if the check renames its files.
-        actions.push(Action::Announce(facts.announcement(row, &heir)));
+        actions.push(Action::Announce(facts.notice(row).text(&heir)));
     }
     actions.push(fetch);
     Ok(Step::against(behind, actions))

@@ -70,7 +70,11 @@ pub(super) fn finish(view: &View<'_>, lead: &Lead<'_>) -> Decision {
         }
     }
     if may_forget_receiver(view, lead, &old_copies)? {
-        actions.push(Action::ForgetReceiver);
+        // Until its removal, the file of a dropped service shows a later run the change. After a rename,
+        // only the name tells the database from a new one.
+        let has_joined = lead.content.receiver.as_ref().is_some_and(|it| row.contains(it));
+        let place = if has_joined && facts.memory.renamed.is_empty() { 0 } else { actions.len() };
+        actions.insert(place, Action::ForgetReceiver);
     }
     // The database has to forget the kept copies that are removed.
     let is_last = actions.is_empty() || kept.is_empty();
@@ -91,9 +95,12 @@ fn needless_receiver<'a>(view: &View<'_>, lead: &Lead<'a>) -> Option<&'a String>
 /// The reason why the file of a service outside the row has to stay, if there is one.
 fn retention(view: &View<'_>, lead: &Lead<'_>, service: &str) -> Option<Retention> {
     let View { facts, goal, row } = *view;
-    if permit::is_kept(facts, goal, lead, service) {
+    let is_peer_down = !row.iter().all(|peer| facts.is_up(peer));
+    // A peer that returns with its old list would invite this service, so the report has to ask for a repeat.
+    let needs_repeat = is_peer_down && facts.memory.kept_after_restarts.contains(service);
+    if permit::is_kept(facts, goal, lead, service) && !needs_repeat {
         Some(Retention::Kept)
-    } else if !row.iter().all(|peer| facts.is_up(peer)) {
+    } else if is_peer_down {
         Some(Retention::PeerDown)
     } else if !facts.is_up(service) {
         Some(Retention::Down)

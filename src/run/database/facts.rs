@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::memory::{Copied, Memory};
+use super::notice::Notice;
 use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::History;
 use crate::run::report::{Hindrance, NewerTable};
@@ -97,8 +98,7 @@ pub(in crate::run) struct Content {
     pub(in crate::run) kept: Peers,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
-    /// For each peer, the time of the latest entry in its election log before that copy.
-    pub(in crate::run) log_times: BTreeMap<String, u64>,
+    pub(in crate::run) notice: Notice,
     pub(in crate::run) version: Fact<Version>,
     /// The sum of the versions of its tables.
     pub(in crate::run) writes: u64,

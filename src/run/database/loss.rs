@@ -83,6 +83,7 @@ impl Memory {
     /// Forgets the files of a container that a client has deleted.
     pub(in crate::run) fn forget_files(&mut self) {
         self.was_deleted = true;
+        self.forget_logs();
         self.holders.clear();
         self.renamed.clear();
         self.writes = 0;

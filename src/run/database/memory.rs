@@ -8,6 +8,7 @@ use crate::run::report::{Damage, NewerTable};
 
 /// What a job knows from its own requests, and no look shows.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an event of its own")]
 pub(in crate::run) struct Memory {
     /// The copies that it has sent, by receiver.
     pub(in crate::run) copies: BTreeMap<String, Copied>,
@@ -21,6 +22,10 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) had_fourth_peer: bool,
     /// What the election log of each peer has shown.
     pub(in crate::run) trails: Trails,
+    /// Whether it has put a dropped witness back into the row.
+    pub(in crate::run) has_linked_witness: bool,
+    /// The peers that it has told to fetch since its latest link.
+    pub(in crate::run) heirs: Peers,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.
@@ -47,6 +52,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) newer: BTreeMap<String, NewerTable>,
     /// The services whose stray files belong to an earlier container with this name.
     pub(in crate::run) earlier: Peers,
+    /// The dropped services whose files are kept since no remaining file is known to be right.
+    pub(in crate::run) kept_after_restarts: Peers,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
     /// those that were stored since. A service that goes silent returns with one of them.
     pub(in crate::run) lists: BTreeMap<String, BTreeSet<Peers>>,
@@ -87,8 +94,11 @@ pub(in crate::run) enum Raise {
 impl Memory {
     /// Whether the directory names these kept copies. It doesn't name a file that a look has found.
     pub(in crate::run) fn is_recorded(&self, services: &Peers) -> bool {
-        let was_found =
-            |service| self.newer.contains_key(service) || self.earlier.contains(service);
+        let was_found = |service| {
+            self.newer.contains_key(service)
+                || self.earlier.contains(service)
+                || self.kept_after_restarts.contains(service)
+        };
         services.is_subset(&self.kept) && !services.iter().any(was_found)
     }
 

@@ -55,6 +55,7 @@
 //! | `Leaderless` | there is no master | elect one |
 //! | `Overtaken` | a copy is ahead of the master | elect it |
 //! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer, or store its peers again |
+//! | `Unrefreshed` | only the last election is left, and a slave may have other data than the master | fetch |
 //! | `Changing` | the lists differ by one service | store peers, link, elect |
 //! | `Replaced` | one service took the place of another in one step | change to the list with both |
 //! | `FellBack` | the row is older than the peers of the master | link these peers |
@@ -73,6 +74,7 @@ mod facts;
 mod goal;
 mod loss;
 mod memory;
+mod notice;
 pub(super) mod permit;
 mod restarts;
 mod situation;
@@ -89,6 +91,7 @@ pub(super) use facts::{
 };
 pub(super) use goal::{Goal, Kind};
 pub(super) use memory::{Copied, Memory, Raise, Succession};
+pub(super) use notice::Notice;
 pub(super) use situation::{earlier_effects, is_starting_empty};
 pub(super) use step::{Action, Inspection, Step, Then};
 pub(super) use trail::{Logs, Returns};

@@ -26,6 +26,8 @@ pub(super) enum Situation {
     Leaderless,
     Overtaken(String),
     SameVersionOtherPeers(String),
+    /// With the slave that has to fetch.
+    Unrefreshed(String),
     Changing(Peers),
     Replaced(Peers),
     FellBack,
@@ -172,6 +174,9 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
         return by_distant_lists(facts, goal, row, lead);
     }
     if !is_settled {
+        if let Some(slave) = succession::before_last_election(facts, goal, row, lead) {
+            return Situation::Unrefreshed(slave);
+        }
         let is_adding = (&in_any_list - &in_all_lists).is_subset(&goal.target);
         let next = if is_adding { in_any_list } else { in_all_lists };
         // If only the election is left, it comes first: a dropped service refuses the master's writes.

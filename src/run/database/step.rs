@@ -29,7 +29,7 @@ pub(in crate::run) enum Action {
     Raise(String),
     /// Makes the directory name the files of these services as kept, until the database does.
     Keep(Peers),
-    /// Reads the election logs of these services, which can end where they leave.
+    /// Reads the election logs of these services before they leave. An absence ends the step.
     ReadLogs(Peers),
     /// Fails unless each of these services confirms, or was silent before.
     Leave(Peers),

@@ -21,7 +21,6 @@ use std::cmp::Reverse;
 use super::facts::{Facts, Lead, Version, only};
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
-use super::trail::Doubt;
 use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
 use crate::run::report::Hindrance;
@@ -41,7 +40,8 @@ impl Succession {
 pub(super) fn pending(facts: &Facts, goal: &Goal<'_>) -> Result<Option<Succession>, Hindrance> {
     let Some(row) = facts.row.known() else { return Ok(None) };
     let Some(lead) = facts.lead() else { return Ok(None) };
-    if goal.kind != Kind::Move || !lead.has_only(row) {
+    // If any file can be the last one with a write, none is overwritten. That of the dropped service is kept.
+    if goal.kind != Kind::Move || !lead.has_only(row) || facts.is_unsure() {
         return Ok(None);
     }
     if !goal.is_advancing {
@@ -68,20 +68,36 @@ fn for_restarted(
     row: &Peers,
     lead: &Lead<'_>,
 ) -> Result<Option<Succession>, Hindrance> {
-    let mut heirs = row & &goal.target;
-    heirs.retain(|peer| facts.is_current(peer));
-    // A fetch overwrites a file, so its source has to be better known.
-    let is_better = |source: &String, heir: &String| facts.doubt(source) < facts.doubt(heir);
-    let current = || row.iter().filter(|peer| facts.is_current(peer));
-    heirs.retain(|heir| current().any(|peer| is_better(peer, heir)));
-    if heirs.is_empty() {
+    let is_heir = |peer: &&String| facts.is_current(peer) && facts.is_doubted(peer);
+    let Some(heir) = row.intersection(&goal.target).find(is_heir).cloned() else { return Ok(None) };
+    // A fetch overwrites a file, so its source has to be steady.
+    if !row.iter().any(|peer| facts.is_current(peer) && !facts.is_doubted(peer)) {
         return Ok(None);
     }
-    let is_master_fit =
-        !current().any(|peer| is_better(peer, lead.master)) && facts.memory.renamed.is_empty();
+    let is_master_fit = !facts.is_doubted(lead.master) && facts.memory.renamed.is_empty();
     let source = if is_master_fit { lead.master.clone() } else { source(facts, goal, row)? };
-    let heir = heirs.into_iter().find(|heir| is_better(&source, heir));
-    Ok(heir.map(|heir| Succession { source, heir }))
+    Ok((!facts.is_doubted(&source)).then_some(Succession { source, heir }))
+}
+
+/// A slave that should fetch from the [witness](super::restarts), before the last election ends its term. Each
+/// has one attempt, since a dropped master refuses clients.
+pub(super) fn before_last_election(
+    facts: &Facts,
+    goal: &Goal<'_>,
+    row: &Peers,
+    lead: &Lead<'_>,
+) -> Option<String> {
+    if goal.kind != Kind::Move || !facts.is_witness_ending(lead) {
+        return None;
+    }
+    let is_due = |slave: &&String| {
+        // A slave that has restarted with the new peers follows no dropped master.
+        let follows = facts.cached(slave).is_some_and(|peers| peers.contains(lead.master));
+        let is_running = goal.is_advancing && facts.history(slave).fetch == Fetch::Running;
+        let is_open = is_running || !facts.memory.heirs.contains(*slave);
+        facts.is_doubted(slave) && facts.is_current(slave) && follows && is_open
+    };
+    row.intersection(&lead.stored).filter(|peer| *peer != lead.master).find(is_due).cloned()
 }
 
 /// The fetch that checks a remaining file before `leaver` is dropped without a replacement.
@@ -178,7 +194,7 @@ struct Rank {
     /// It would have to fetch first, which replaces its file by that of a peer.
     is_behind: bool,
     /// It may have other data.
-    doubt: Option<Doubt>,
+    is_doubted: bool,
     /// It has failed to send a copy, and would probably fail again.
     has_refused: bool,
     may_begin_chain: bool,
@@ -212,7 +228,7 @@ impl Rank {
         };
         Self {
             is_behind: !is_fit(facts, service),
-            doubt: facts.doubt(service),
+            is_doubted: facts.is_doubted(service),
             has_refused: facts.memory.refused.contains(service),
             may_begin_chain: may_begin_chain(facts, goal, service),
             role,

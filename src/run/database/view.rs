@@ -103,7 +103,7 @@ impl View<'_> {
         // A peer that was down can have returned, with peers that are older still.
         stale.extend(self.row.iter().filter(|peer| !self.facts.is_up(peer)).cloned());
         let members = self.facts.all_members();
-        if lead.cached != *next && members.iter().any(|peer| self.facts.doubt(peer).is_some()) {
+        if lead.cached != *next && members.iter().any(|peer| self.facts.is_doubted(peer)) {
             // A leave can end a log. A later run would take the peer that has not left for the best known.
             stale.extend(members);
         }

@@ -51,9 +51,7 @@ pub(super) async fn act(
         }
         Action::ReadLogs(services) => read_logs(replicas, memory, services).await?,
         Action::Leave(services) => {
-            if !replicas.has_local_reads() {
-                memory.trails.expect_new_logs(&services);
-            }
+            memory.trails.expect_leave(&services, replicas.has_local_reads());
             replicas.leave(&services, up).await?;
         }
         Action::Join(service) => _ = replicas.roles(&only(&service)).await?,
@@ -102,7 +100,7 @@ async fn store_peers(
     permit: StorePeers,
 ) -> Result<(), Hindrance> {
     memory.forget_raise();
-    if permit.is_final() {
+    if permit.forgets_receiver() {
         memory.has_announced = false;
     }
     if permit.changes_peers() {
@@ -134,11 +132,14 @@ async fn link(
 ) -> Result<(), Hindrance> {
     let row = permit.new_row().clone();
     let kept = permit.kept().clone();
+    memory.has_linked_witness |=
+        row.difference(permit.old_row()).any(|added| memory.trails.is_witness(added));
     directory.link(permit).await?;
     if directory.row() != row {
         return Err(Hindrance::OtherPeers);
     }
     memory.confirmed = Some(row);
+    memory.heirs.clear();
     memory.kept.extend(kept);
     Ok(())
 }
@@ -221,6 +222,7 @@ async fn fetch(
 ) -> Result<(), Hindrance> {
     let source = permit.source().clone();
     memory.fetching = Some(Succession { source: source.clone(), heir: permit.heir().clone() });
+    memory.heirs.insert(permit.heir().clone());
     memory.checked = None;
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     expect_status(&request, &answer, &[status::OK])?;

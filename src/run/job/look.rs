@@ -243,8 +243,8 @@ fn compare(slave: &Properties, before: &Properties, after: &Properties) -> Versi
 fn set_content(facts: &mut Facts, service: &str, read: Properties, version: Fact<Version>) {
     if let Some(replica) = facts.replicas.get_mut(service) {
         let writes = read.writes();
-        let Properties { peers, kept, receiver, log_times, is_frozen, .. } = read;
+        let Properties { peers, kept, receiver, notice, is_frozen, .. } = read;
         replica.content =
-            Fact::Known(Content { peers, kept, receiver, log_times, version, writes, is_frozen });
+            Fact::Known(Content { peers, kept, receiver, notice, version, writes, is_frozen });
     }
 }

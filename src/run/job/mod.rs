@@ -98,6 +98,8 @@ pub(super) struct Outcome {
     pub(super) newer: BTreeMap<String, NewerTable>,
     /// The services whose old copies belong to an earlier container with this name.
     pub(super) earlier: Peers,
+    /// The services whose old copies are kept since no remaining file is known to be right.
+    pub(super) kept_after_restarts: Peers,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
     /// The peers of the last master that matched the row.
@@ -306,6 +308,9 @@ impl<D: Directory> Job<D> {
         self.is_repaired = false;
         self.outcome.newer.clone_from(&self.memory.newer);
         self.outcome.earlier.clone_from(&self.memory.earlier);
+        let old: Peers =
+            self.outcome.old_copies.iter().map(|(service, _)| service.clone()).collect();
+        self.outcome.kept_after_restarts = &self.memory.kept_after_restarts & &old;
         self.outcome.renamed = &self.memory.renamed | &self.memory.renamed_outside;
         let damage = result.as_ref().err().and_then(Damage::of);
         let is_checking = matches!(self.memory.damage, Some(Damage::Checking(_)));

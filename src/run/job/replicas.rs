@@ -9,7 +9,7 @@ use crate::proxy::{
     Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
     Request, names_in, version_in,
 };
-use crate::run::database::{Returns, only};
+use crate::run::database::{Notice, Returns, only};
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::{Hindrance, NewerTable};
 
@@ -55,8 +55,7 @@ pub(in crate::run) struct Properties {
     pub(in crate::run) kept: Peers,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
-    /// See [`Content::log_times`](crate::run::database::Content::log_times).
-    pub(super) log_times: BTreeMap<String, u64>,
+    pub(super) notice: Notice,
     /// Whether it takes no writes of clients. A deletion begins by freezing the container.
     pub(in crate::run) is_frozen: bool,
     /// The time at which the container was created. A base and an empty file have none.
@@ -76,16 +75,13 @@ impl Properties {
             return None;
         }
         let names = |key| system.get(key).map_or_else(Peers::new, |text| names_in(text).collect());
-        let log_time = |entry: String| {
-            let (service, time) = entry.rsplit_once('=')?;
-            Some((service.to_owned(), time.parse().ok()?))
-        };
+        let mut entries = names_in(system.get(RECEIVER_KEY).map_or("", String::as_str));
         let peers = names(PEERS_KEY);
         Some(Self {
             peers: if peers.is_empty() { None } else { Some(peers) },
             kept: names(KEPT_KEY),
-            receiver: system.get(RECEIVER_KEY).and_then(|text| names_in(text).next()),
-            log_times: names(RECEIVER_KEY).into_iter().filter_map(log_time).collect(),
+            receiver: entries.next(),
+            notice: Notice::read(entries),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),
             created: system.get(CREATED_KEY).cloned(),
             versions,

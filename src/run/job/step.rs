@@ -12,6 +12,14 @@ use crate::run::database::{
 use crate::run::report::{Damage, Hindrance};
 use crate::run::times::ROW_AGE;
 
+/// The actions of a step that a job has taken.
+#[derive(PartialEq, Eq)]
+enum Taken {
+    All,
+    /// Those up to a reading that has outdated the facts behind the others.
+    UntilNews,
+}
+
 impl<D: Directory> Job<D> {
     /// Looks at the database, and takes the next step.
     pub(super) async fn step(&mut self) -> Result<AfterStep, Hindrance> {
@@ -82,9 +90,10 @@ impl<D: Directory> Job<D> {
                 self.memory.watch_files(&facts)?;
                 let replicas = self.directory.replicas();
                 self.memory.watch_logs(&facts, &replicas.returns(), replicas.has_local_reads());
+                self.memory.keep_dropped(&facts, self.is_advancing());
             }
             self.remember(&facts, is_joined);
-            let Step { actions, then } = self.decide(&mut facts);
+            let Step { mut actions, then } = self.decide(&mut facts);
             if actions.iter().any(|action| matches!(action, Action::Remove(_))) {
                 let start = self.handle().own_time();
                 self.directory.register().await;
@@ -93,16 +102,23 @@ impl<D: Directory> Job<D> {
                     return Ok(AfterStep::Again);
                 }
             }
-            let is_last_removal =
-                matches!(actions[..], [Action::Remove(_)]) && matches!(then, Then::End(_));
-            if is_last_removal && self.is_advancing() {
+            let up = facts.services(Replica::is_up);
+            let has_one_removal = matches!(
+                actions[..],
+                [Action::Remove(_)] | [Action::ForgetReceiver, Action::Remove(_)]
+            );
+            if has_one_removal && matches!(then, Then::End(_)) && self.is_advancing() {
+                let removal = actions.split_off(actions.len() - 1);
+                self.take(std::mem::replace(&mut actions, removal), &up).await?;
                 self.directory.release().await?;
             }
-            let taken = self.take(actions, &facts.services(Replica::is_up)).await;
+            let taken = self.take(actions, &up).await;
             if let Then::Hindered(Hindrance::NoMaster) = then {
-                return Err(self.cause_of_no_master(taken, failed_election));
+                return Err(self.cause_of_no_master(taken.map(drop), failed_election));
             }
-            taken?;
+            if taken? == Taken::UntilNews {
+                return Ok(AfterStep::Again);
+            }
             match then {
                 Then::Inspect(inspection) => {
                     inspect(self.directory.replicas(), &mut facts, inspection).await?;
@@ -222,12 +238,16 @@ impl<D: Directory> Job<D> {
     }
 
     /// Takes actions until one fails. `up` are the services that have answered in the look.
-    async fn take(&mut self, actions: Vec<Action>, up: &Peers) -> Result<(), Hindrance> {
+    async fn take(&mut self, actions: Vec<Action>, up: &Peers) -> Result<Taken, Hindrance> {
         for action in actions {
             // A request that fails can still take effect, so this comes first.
             self.note_beginning(&action);
             let is_link = matches!(action, Action::Link(_));
+            let is_reading = matches!(action, Action::ReadLogs(_));
             act(&self.directory, &mut self.memory, action, up).await?;
+            if is_reading && self.memory.had_fourth_peer && self.memory.trails.has_news {
+                return Ok(Taken::UntilNews);
+            }
             if is_link {
                 self.report_part();
             }
@@ -235,7 +255,7 @@ impl<D: Directory> Job<D> {
                 self.handle().renew_deadline();
             }
         }
-        Ok(())
+        Ok(Taken::All)
     }
 
     /// Records an action that is about to be taken.

@@ -67,6 +67,10 @@ pub struct RunReport {
     /// lack acknowledged writes, so the copies are [kept](Retention::Kept).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub newer_copies: BTreeMap<String, BTreeMap<Base, NewerTable>>,
+    /// For each service, the bases whose old copies it [keeps](Retention::Kept) because their master and
+    /// another peer were away during the move, ascending. Only such a copy may have an acknowledged write.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub kept_after_restarts: BTreeMap<String, Vec<Base>>,
     /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub renamed: BTreeMap<String, Vec<Base>>,
@@ -108,7 +112,7 @@ impl fmt::Debug for RunReport {
             done, left, stopped, failure, stuck: Brief(stuck),
             under_replicated: Brief(under_replicated), down_in_mapping,
             old_copies: Brief(old_copies), newer_copies: BriefMap(newer_copies),
-            renamed: BriefMap(renamed),
+            kept_after_restarts: BriefMap(kept_after_restarts), renamed: BriefMap(renamed),
             other_peers: Brief(other_peers), unflushed, down_proxies, slow_copies,
             skipped_indexes, down_in_directory, unlisted, has_failed_database,
         }}
@@ -189,7 +193,7 @@ pub struct NewerTable {
 pub enum Retention {
     /// Its service is down. A later run removes it.
     Down,
-    /// A service that holds the base is down. A later run removes it.
+    /// A service that holds the base is down. A later run removes it, unless it is kept.
     PeerDown,
     /// It may have data that the base lacks: see [`RunOptions::remove_kept`](crate::run::RunOptions::remove_kept).
     Kept,

@@ -159,10 +159,18 @@ impl RunReport {
         for proxy in &self.unflushed {
             lines.push(format!("proxy {proxy} was not flushed"));
         }
+        for proxy in &self.down_proxies {
+            lines.push(format!("{} is listed as down, and was not flushed", Shown(proxy)));
+        }
         lines.extend(self.renamed_line());
         lines.extend(self.old_copies_line());
         let with_newer: Vec<String> = self.newer_copies.keys().cloned().collect();
         lines.extend(services(&with_newer, "old copies are newer than their bases"));
+        let keepers: Vec<String> = self.kept_after_restarts.keys().cloned().collect();
+        lines.extend(services(
+            &keepers,
+            "old copies are kept, since peers were away during the move",
+        ));
         lines
     }
 

@@ -76,6 +76,13 @@ fn may_keep_copies(watch: &Watch, subject: &Subject) -> bool {
         || (subject.kind == Kind::Halfway && subject.moves() > 1)
 }
 
+/// Whether a base has had four peers, and one of its services was away. A run can then be unable to tell that a
+/// remaining file has all writes.
+fn may_keep_after_restarts(namespace: &Namespace, subject: &Subject) -> bool {
+    let involved = subject.old | subject.new;
+    involved.len() >= 4 && !(involved & namespace.ever_absent()).is_empty()
+}
+
 /// The services of the row have each acknowledged write, unless that write is excused.
 pub(super) fn keeps_writes(namespace: &Namespace, watch: &mut Watch, base: Base) -> Verdict<()> {
     let absent = namespace.acknowledged(base) - &namespace.on_disks(base, namespace.row(base));
@@ -126,6 +133,7 @@ fn is_justified(
                 && !((holders & subject.goal(way)) - row).is_empty();
             let may_be_kept = may_keep_copies(watch, subject)
                 || watch.reduced.contains(&base)
+                || may_keep_after_restarts(namespace, subject)
                 || !(watch.newer(base) & subject.goal(way)).is_empty();
             !way.removes_kept && (may_be_kept || is_unknown)
         }
@@ -203,7 +211,10 @@ fn leaves_no_stray_file(
         Set::EMPTY
     } else if may_keep_copies(watch, subject) {
         involved
-    } else if subject.moves() > 1 || watch.reduced.contains(&base) {
+    } else if subject.moves() > 1
+        || watch.reduced.contains(&base)
+        || may_keep_after_restarts(namespace, subject)
+    {
         // A peer that missed two moves can return and elect services that were dropped.
         named_as_kept(namespace, base)
     } else {

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use itertools::iproduct;
+use itertools::{Itertools, iproduct};
+use meta0::Base;
 use meta0::meta2::{Container, Maintenance, Operation};
-use meta0::run::{Run, RunOptions};
+use meta0::run::{Retention, Run, RunOptions};
 
 use super::draining::Runs;
 use super::examples::{mapping, options, player};
 use super::player::Player;
 use super::schedule::Incident;
-use crate::namespace::{Absence, FaultAtRest, Release, Settings};
+use crate::namespace::{Absence, FaultAtRest, Id, Namespace, Release, Set, Settings};
 use crate::{depth, figures};
 
 fn moving(release: Release, has_containers: bool) -> Player {
@@ -79,12 +80,20 @@ impl Case {
         let is_dropped = namespace.file(base, 3).is_some_and(|file| !file.peers.has(0));
         let (_, sent) = player.routes[self.request..].split_last().unwrap();
         let has_left = sent.iter().any(|route| route == "admin/leave");
+        let is_after_last_reading = is_dropped && player.routes[self.request] == "admin/leave";
         let has_ended = is_dropped && (has_left || namespace.master(base) != Some(0));
         let is_too_late = self.release < Release::Master && !is_complete && has_ended;
         assert!(is_complete || run(&mut player, &options, &[]), "{self:?}");
 
-        // Even then, the run passes the other data on to no peer.
-        assert!(misled_peers(&player) <= usize::from(is_too_late), "{self:?}");
+        // If the master has left, as a dropped one does while a repeat waits, the run only keeps the old file.
+        let namespace = &player.stage.namespace;
+        let is_crowned = absence == Absence::RestartAsMaster;
+        let may_have_left = is_crowned || self.kill.is_some() || is_after_last_reading;
+        let is_kept = namespace.file(base, 0).is_some() && may_have_left;
+        // It passes the other data on only if the master changes between a look and its fetch.
+        let allowed = usize::from(is_too_late || is_kept) + usize::from(is_crowned && is_kept);
+        assert!(misled_peers(&player) <= allowed, "{self:?}");
+        assert_eq!(lacking(namespace, base, namespace.holders(base)), 0, "{self:?}");
         has_struck
     }
 }
@@ -113,12 +122,12 @@ fn each_file_ends_with_all_writes_wherever_a_slave_is_misled() {
 }
 
 #[test]
-fn a_repeat_refreshes_a_slave_that_was_misled_before_the_kill() {
+fn a_repeat_refreshes_a_misled_slave_or_keeps_the_old_file() {
     assert_cures(Absence::Restart, &[0, 1, 2, 3, 5, 8, 13, 21].map(Some));
 }
 
 #[test]
-fn a_fetch_from_a_misled_master_does_not_count() {
+fn a_misled_master_makes_the_run_destroy_no_last_file_of_a_write() {
     assert_cures(Absence::RestartAsMaster, &[None, Some(0), Some(8), Some(21)]);
 }
 
@@ -127,20 +136,201 @@ fn a_slave_that_was_silent_fetches() {
     assert_cures(Absence::Hang, &[None]);
 }
 
-/// The manual has this limit. The slave hangs between two runs, so it seems to be the only steady peer.
 #[test]
-fn a_slave_whose_hang_no_run_sees_passes_its_other_data_on() {
+fn a_slave_that_has_committed_late_fetches() {
+    for (release, has_containers, request) in moments_at_four_peers() {
+        for place in 0..3 {
+            let case = Case { release, has_containers, request, place, kill: None };
+            assert!(case.assert_cure(Absence::Stall), "{case:?}");
+        }
+    }
+}
+
+/// The first two requests after a move has stored its last peers.
+fn moments_at_four_peers() -> impl Iterator<Item = (Release, bool, usize)> {
+    iproduct!([Release::Master, Release::V6], [false, true]).flat_map(
+        |(release, has_containers)| {
+            let store = last_store(release, has_containers);
+            [store + 1, store + 2].map(|request| (release, has_containers, request))
+        },
+    )
+}
+
+/// The number of the request that stores the last peers of a move.
+fn last_store(release: Release, has_containers: bool) -> usize {
+    let mut calm = moving(release, has_containers);
+    calm.sent = Some(Vec::new());
+    assert!(run(&mut calm, &options(), &[]));
+    let later = calm.sent.unwrap().iter().rev().position(|[_, _, body]| body.contains("sys.peers"));
+    calm.routes.len() - 1 - later.unwrap()
+}
+
+/// The slave hangs between two runs, so it seems to be the only steady one.
+#[test]
+fn a_repeat_takes_the_file_of_the_master_that_has_never_left() {
+    for ((release, has_containers, request), place) in iproduct!(moments_at_four_peers(), 0..3) {
+        let mut player = moving(release, has_containers);
+        let incidents = [(request, Incident::Mislead(place, Absence::Hang)), (0, Incident::Kill)];
+        assert!(!run(&mut player, &options(), &incidents));
+        for slave in ["b:1", "c:1", "d:1"] {
+            player.stage.namespace.start(slave);
+        }
+
+        assert!(run(&mut player, &options(), &[]));
+
+        assert_eq!(misled_peers(&player), 0, "{release:?} {has_containers} {request} {place}");
+    }
+}
+
+/// Each service stops in turn, and a client uses the base while it is down.
+fn restart_in_turn(namespace: &mut Namespace, base: Base, order: &[Id], is_writing: bool) {
+    for &service in order {
+        let address = namespace.address(service).to_owned();
+        namespace.stop(&address);
+        if is_writing {
+            namespace.write(0, base).ok();
+        } else {
+            namespace.read(0, base).ok();
+        }
+        namespace.start(&address);
+    }
+}
+
+/// The number of acknowledged writes that none of some services has.
+fn lacking(namespace: &Namespace, base: Base, services: Set) -> u32 {
+    (namespace.acknowledged(base) - &namespace.on_disks(base, services)).len()
+}
+
+/// The acknowledged writes that moves have lost.
+#[derive(Debug, Default)]
+struct Losses {
+    moves: u32,
+    /// The moves with a misled peer before the repeat.
+    misled: u32,
+    /// In no file when the repeat has ended.
+    at_the_end: u32,
+    /// For each of the 9 ways in which two peers can then restart: in no file of a peer, and in no file.
+    later_for_clients: u32,
+    later: u32,
+}
+
+/// Kills a move with four peers, restarts the services in each order, and repeats the move. With
+/// two rounds, they also restart in every `step`th order while clients only read.
+fn losses_by_rolling_restarts(release: Release, second_round: Option<usize>) -> Losses {
+    let orders = (0..4).permutations(4).collect_vec();
+    let second_orders = match second_round {
+        Some(step) => orders.iter().step_by(step).cloned().collect(),
+        None => vec![Vec::new()],
+    };
+    let store = last_store(release, false);
+    let mut losses = Losses::default();
+    for (kill, first, second) in iproduct!([store - 1, store + 1], &orders, &second_orders) {
+        let mut player = moving(release, false);
+        assert!(!run(&mut player, &options(), &[(kill, Incident::Kill)]));
+        player.pass(Duration::from_secs(100)).unwrap();
+        let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
+        restart_in_turn(namespace, base, first, true);
+        restart_in_turn(namespace, base, second, false);
+        namespace.touch(base);
+        let lost_before = lacking(namespace, base, namespace.holders(base));
+        losses.moves += 1;
+        losses.misled += u32::from(misled_peers(&player) > 0);
+
+        assert!(run(&mut player, &options(), &[]));
+
+        let namespace = &player.stage.namespace;
+        assert_eq!(lost_before, 0, "{first:?} {second:?}");
+        losses.at_the_end += lacking(namespace, base, namespace.holders(base));
+        for (one, other) in iproduct!(1..4, 1..4) {
+            let mut later = namespace.clone();
+            for service in [one, other] {
+                restart_in_turn(&mut later, base, &[service], true);
+                later.touch(base);
+            }
+            losses.later_for_clients += lacking(&later, base, later.row(base));
+            losses.later += lacking(&later, base, later.holders(base));
+        }
+    }
+    super::tally::print(&format!("{release:?}, second round {second_round:?}: {losses:?}\n"));
+    assert!(losses.misled > 0, "{losses:?}");
+    losses
+}
+
+/// The manual has this limit: clients can lose a write, which the kept copy has.
+#[test]
+fn known_gap_a_rolling_restart_after_a_kill_leaves_a_misled_peer() {
+    for release in [Release::Master, Release::V6] {
+        let losses = losses_by_rolling_restarts(release, None);
+        assert_eq!((losses.at_the_end, losses.later), (0, 0), "{losses:?}");
+        assert!(losses.later_for_clients > 0, "{losses:?}");
+    }
+}
+
+/// The kept copy can have fetched from a misled master too, so later restarts can still lose a write.
+#[test]
+fn a_repeat_after_two_rolling_restarts_destroys_no_last_file_of_a_write() {
+    for release in [Release::Master, Release::V6] {
+        let losses = losses_by_rolling_restarts(release, Some(depth::pick(11, 1)));
+        assert_eq!(losses.at_the_end, 0, "{losses:?}");
+    }
+}
+
+#[test]
+fn the_old_file_is_kept_only_if_the_master_and_a_slave_were_away() {
+    let assert_end = |player: &mut Player, incidents: &[_], is_kept: bool| {
+        let report = player.play(&options(), incidents).unwrap().unwrap().unwrap();
+        let has_file = player.stage.namespace.file(player.stage.subjects[0].base, 0).is_some();
+        assert!(report.is_complete() && has_file == is_kept, "{incidents:?} {report}");
+        assert_eq!(report.to_string().contains("peers were away"), is_kept, "{report}");
+    };
+    let store = last_store(Release::Master, false);
+    for (restarted, is_kept) in [(&[][..], false), (&[0], false), (&[0, 1], true)] {
+        let mut player = moving(Release::Master, false);
+        assert!(!run(&mut player, &options(), &[(store + 1, Incident::Kill)]));
+        for &service in restarted {
+            player.stage.namespace.restart(service);
+        }
+        assert_end(&mut player, &[], is_kept);
+    }
+    for (absence, is_kept) in [(Absence::Restart, false), (Absence::RestartAsMaster, true)] {
+        // These are the faults of the last look before the store.
+        let incident = (store - 6, Incident::Mislead(0, absence));
+        assert_end(&mut moving(Release::Master, false), &[incident], is_kept);
+    }
+}
+
+#[test]
+fn a_report_asks_for_a_repeat_if_a_file_is_kept_while_a_peer_is_down() {
     let mut calm = moving(Release::Master, false);
     assert!(run(&mut calm, &options(), &[]));
-    let last_link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    let last_leave = calm.routes.iter().rposition(|route| route == "admin/leave").unwrap();
     let mut player = moving(Release::Master, false);
-    let incidents = [(last_link, Incident::Mislead(0, Absence::Hang)), (0, Incident::Kill)];
-    assert!(!run(&mut player, &options(), &incidents));
-    player.stage.namespace.start("b:1");
+    assert!(!run(&mut player, &options(), &[(last_leave + 1, Incident::Kill)]));
+    player.stage.namespace.restart(0);
+    player.stage.namespace.restart(1);
+    player.stage.namespace.stop("d:1");
 
+    let reasons = [(); 2].map(|()| {
+        let report = player.play(&options(), &[]).unwrap().unwrap().unwrap();
+        player.stage.namespace.start("d:1");
+        (report.old_copies[0].reason, report.kept_after_restarts.len())
+    });
+
+    assert_eq!(reasons, [(Retention::PeerDown, 1), (Retention::Kept, 0)]);
+}
+
+/// The manual has this limit. No request shows the fault, so the move neither cures nor spreads it.
+#[test]
+fn known_gap_a_stalled_disk_misleads_one_of_three_peers_without_a_plan() {
+    let mut player = moving(Release::Master, false);
+    let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
+    namespace.write(0, base).unwrap();
+
+    assert!(namespace.mislead_slave(base, 1, Absence::Stall));
+
+    assert_eq!(misled_peers(&player), 1);
     assert!(run(&mut player, &options(), &[]));
-
-    assert_eq!(misled_peers(&player), 3);
+    assert_eq!(misled_peers(&player), 1);
 }
 
 /// A fetch could replace a whole file by a damaged one.

@@ -264,6 +264,8 @@ fn a_newer_file_stays_kept_if_a_run_is_killed_while_the_slaves_catch_up() {
     let kill = (Moment::At("leave, status".to_owned()), Incident::Kill);
     story.disturb(Command::Audit, &options(), &[kill]).unwrap();
     assert_eq!(story.player.struck, 1);
+    // The first write fails if the slaves are still behind, and brings them up to date.
+    story.namespace().write(0, base).ok();
     story.write(10);
     story.assert_kept(Command::Audit);
 }

@@ -42,7 +42,7 @@ pub(super) struct Played {
 }
 
 /// Prints at once, although the test harness captures the output of `print!`.
-fn print(text: &str) {
+pub(super) fn print(text: &str) {
     io::stdout().write_all(text.as_bytes()).unwrap();
 }
 

@@ -90,8 +90,15 @@ pub(crate) const GET_DATA_BACK: [&str; 6] = [
     "when you need no kept copy any more, repeat the command with --remove-kept",
 ];
 
+/// How to find out whether a copy that is kept after restarts has a write of its own.
+pub(crate) const COMPARE_KEPT: &str = "before you remove such a file, compare it as \"Restarts during a move\" of docs/recovery.md shows";
+
 /// How to save kept copies.
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
+
+/// Why old copies are kept after restarts.
+pub(crate) const WHY_KEPT_AFTER_RESTARTS: &str = "the master and another peer were away during the move. A \
+    peer can then lack a write although it has the right version, so no remaining file is known to be complete";
 
 /// Why old copies are kept.
 pub(crate) const WHY_KEPT: &str =
@@ -354,6 +361,12 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     let mut notes = Vec::new();
     for (service, by_base) in &report.newer_copies {
         notes.extend(newer_note(service, by_base));
+    }
+    for (service, bases) in &report.kept_after_restarts {
+        let files = plural(bases.len(), "old file");
+        let text = format!("{service} keeps {files} after restarts ({})", first_bases(bases));
+        let note = Note::with_hint("kept_after_restarts", text, COMPARE_KEPT);
+        notes.push(note.because(WHY_KEPT_AFTER_RESTARTS).warning());
     }
     for (service, bases) in &report.renamed {
         let files = plural(bases.len(), "damaged file");

@@ -195,9 +195,9 @@ impl Database {
                     self.kept = kept.join(",");
                 }
             }
-            Request::SetFinalPeers { peers, .. } => {
+            Request::SetFinalPeers { peers, receiver, .. } => {
                 self.stored = peers.iter().cloned().collect();
-                self.receiver.clear();
+                self.receiver.clone_from(receiver);
             }
             Request::Announce { receiver, .. } => self.receiver.clone_from(receiver),
             Request::Vacuum { .. } => self.version += 1,

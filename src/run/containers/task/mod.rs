@@ -35,7 +35,7 @@ pub(super) async fn visit(
     };
     handle.renew_deadline();
     let mut subject = Subject::new(handle, container, id);
-    let mut outcome = match apply(&mut subject, operation).await {
+    let mut outcome = match Box::pin(apply(&mut subject, operation)).await {
         Ok(outcome) => outcome,
         Err(early_outcome) => Some(early_outcome),
     };
@@ -55,6 +55,7 @@ pub(super) async fn visit(
         old_copies: subject.old_copies,
         newer_copies: subject.newer_copies,
         earlier_copies: Vec::from_iter(subject.earlier_copies),
+        kept_after_restarts: Vec::from_iter(subject.kept_after_restarts),
         index_failure: subject.index_failure.map(|failure| failure.to_string()),
         ..without_details(container, outcome?)
     })
@@ -83,6 +84,7 @@ fn without_details(container: &Container, outcome: Outcome) -> Handled {
         old_copies: BTreeMap::new(),
         newer_copies: BTreeMap::new(),
         earlier_copies: Vec::new(),
+        kept_after_restarts: Vec::new(),
         index_failure: None,
         restart: Vec::new(),
         renamed: Vec::new(),

@@ -266,6 +266,7 @@ impl Move<'_, '_> {
         self.subject.old_copies.extend(result.old_copies.drain(..));
         self.subject.newer_copies.append(&mut result.newer);
         self.subject.earlier_copies.append(&mut result.earlier);
+        self.subject.kept_after_restarts.append(&mut result.kept_after_restarts);
         self.subject.renamed.append(&mut result.renamed);
         self.subject.suspects.clone_from(&result.restart);
         result

@@ -27,6 +27,7 @@ pub(super) struct Subject<'a> {
     pub(super) old_copies: BTreeMap<String, Retention>,
     pub(super) newer_copies: BTreeMap<String, NewerTable>,
     pub(super) earlier_copies: Peers,
+    pub(super) kept_after_restarts: Peers,
     pub(super) renamed: Peers,
     /// The services that the job of a move has found to need a restart.
     pub(super) suspects: Peers,
@@ -42,6 +43,7 @@ impl<'a> Subject<'a> {
             old_copies: BTreeMap::new(),
             newer_copies: BTreeMap::new(),
             earlier_copies: Peers::new(),
+            kept_after_restarts: Peers::new(),
             renamed: Peers::new(),
             suspects: Peers::new(),
             index_failure: None,

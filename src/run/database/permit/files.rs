@@ -147,21 +147,27 @@ impl FetchFile {
         let row = row(facts)?;
         let lead = lead(facts)?;
         let is_slave = row.contains(heir) && heir != lead.master;
-        require(lead.has_only(row) && is_slave, Hindrance::OtherPeers)?;
-        check_late(facts, row)?;
+        require(
+            is_slave && (lead.has_only(row) || facts.is_witness_ending(&lead)),
+            Hindrance::OtherPeers,
+        )?;
+        // A dropped master leaves within a minute, so it can't wait. No late request makes its file older.
+        if lead.has_only(row) {
+            check_late(facts, row)?;
+        }
         require(facts.is_up(heir), Hindrance::Down { service: heir.clone() })?;
         // A fetch compares no versions, and equal versions can hide other data.
         require(facts.is_current(heir), Hindrance::Behind { service: heir.clone() })?;
         let source = lead.master.clone();
         require(
-            facts.doubt(&source) <= facts.doubt(heir),
+            !facts.is_doubted(&source) && !facts.is_unsure(),
             Hindrance::Behind { service: source.clone() },
         )?;
         check_twin(facts, &source)?;
         // A file that has passed ends any chain of renames, so no stricter check may remove it. But a peer
         // that has restarted gives up a file of its own, which may be whole.
         let full_check = !facts.memory.passed.contains(&source)
-            || (facts.doubt(heir).is_some() && lead.content.receiver.as_ref() != Some(heir));
+            || (facts.is_doubted(heir) && lead.content.receiver.as_ref() != Some(heir));
         Ok(Self { source, heir: heir.clone(), peers: row.clone(), full_check })
     }
 }

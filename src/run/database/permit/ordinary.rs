@@ -5,6 +5,8 @@ use crate::plan::course::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Facts, Lead, is_adjacent};
 use crate::run::database::goal::Goal;
 use crate::run::database::memory::Raise;
+use crate::run::database::notice::Notice;
+use crate::run::database::restarts::RISKY_PEERS;
 use crate::run::database::succession;
 use crate::run::report::Hindrance;
 
@@ -27,13 +29,24 @@ impl StorePeers {
         if next.len() == 1 && goal.has_change(&lead.stored, next) {
             kept.extend(&lead.stored - next);
         }
-        // The receiver has inherited, and the file of the dropped service shows a later run the change.
-        // After a rename, only the name tells the database from a new one.
-        let is_final = !lead.stored.is_subset(next)
-            && lead.content.receiver.as_ref().is_some_and(|receiver| next.contains(receiver))
-            && kept == lead.content.kept
-            && facts.memory.renamed.is_empty();
-        Ok(Self { is_final, ..Self::new(&lead, next, kept) })
+        if facts.is_unsure() {
+            kept.extend(lead.to_keep(&lead.stored - next, goal.is_advancing));
+        }
+        let is_drop = !lead.stored.is_subset(next) && kept == lead.content.kept;
+        let receiver = match lead.content.receiver.as_ref().filter(|_| is_drop) {
+            // The old election lasts through the link, so a later run has to know its master.
+            Some(receiver) if lead.stored.len() >= RISKY_PEERS => {
+                let witness = facts.memory.trails.witness.clone();
+                Some(Notice { witness, ..facts.notice(&lead.stored) }.text(receiver))
+            }
+            // The receiver has inherited, and the file of the dropped service shows a later run the change.
+            // After a rename, only the name tells the database from a new one.
+            Some(receiver) if next.contains(receiver) && facts.memory.renamed.is_empty() => {
+                Some(String::new())
+            }
+            _ => None,
+        };
+        Ok(Self { receiver, ..Self::new(&lead, next, kept) })
     }
 
     /// Stores the peers that the master has stored already.
@@ -53,7 +66,7 @@ impl StorePeers {
             peers: peers.iter().cloned().collect(),
             kept: if kept == lead.content.kept { None } else { Some(kept) },
             changes_peers: *peers != lead.stored,
-            is_final: false,
+            receiver: None,
         }
     }
 }

@@ -13,8 +13,8 @@ pub(in crate::run) struct StorePeers {
     /// `None` if they stay as they are.
     pub(super) kept: Option<Peers>,
     pub(super) changes_peers: bool,
-    /// Whether it also deletes the name of the receiver.
-    pub(super) is_final: bool,
+    /// The text that replaces the name of the receiver, if any does. An empty one deletes it.
+    pub(super) receiver: Option<String>,
 }
 
 /// Replaces a row.
@@ -86,8 +86,8 @@ impl StorePeers {
         self.peers.iter().cloned().collect()
     }
 
-    pub(in crate::run) const fn is_final(&self) -> bool {
-        self.is_final
+    pub(in crate::run) fn forgets_receiver(&self) -> bool {
+        self.receiver.as_deref() == Some("")
     }
 
     pub(in crate::run) const fn changes_peers(&self) -> bool {
@@ -99,12 +99,9 @@ impl StorePeers {
         let effect = Effect::Peers(self.peers());
         let peers = self.peers;
         let kept = self.kept.map(Vec::from_iter);
-        let request = Request::about(id, |base| {
-            if self.is_final {
-                Request::SetFinalPeers { base, peers }
-            } else {
-                Request::SetPeers { base, peers, kept }
-            }
+        let request = Request::about(id, |base| match self.receiver {
+            Some(receiver) => Request::SetFinalPeers { base, peers, receiver },
+            None => Request::SetPeers { base, peers, kept },
         });
         Permitted::new(id, effect, request)
     }

@@ -6,7 +6,7 @@ use crate::plan::course::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::trail::{Logs, Returns, Trails};
 use crate::run::database::{
-    Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Presence, Raise,
+    Content, Copied, Depth, Effect, Fact, Facts, Goal, Kind, Late, Memory, Notice, Presence, Raise,
     Replica, Stray, Version,
 };
 use crate::run::report::{Hindrance, NewerTable};
@@ -175,7 +175,7 @@ impl World<'_> {
                 peers: Some(peers(stored)),
                 kept: peers(self.also.kept[0]),
                 receiver: self.also.receiver.map(name),
-                log_times: BTreeMap::new(),
+                notice: Notice::default(),
                 writes: 0,
                 is_frozen: false,
                 version: if self.master.is_some() { Fact::Known(version) } else { Fact::Unknown },
@@ -214,7 +214,7 @@ impl World<'_> {
         let mut logs = Logs::new();
         for service in (0..SERVICES).filter(|_| self.also.restarted != 0) {
             let unbroken_since = u64::from(self.also.restarted >> service & 1);
-            trails.begin(&name(service), 0, 0);
+            trails.begin(&name(service), Some(0), 0);
             logs.insert(name(service), Some(History { unbroken_since, ..History::default() }));
         }
         trails.follow(&logs, &Returns::new(), None);

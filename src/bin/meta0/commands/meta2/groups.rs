@@ -10,8 +10,8 @@ use meta0::run::Retention;
 
 use crate::commands::meta2::volume::Volume;
 use crate::live::{
-    FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_KEPT, Stuck, WHY_KEPT, newer_text,
-    stuck_hints,
+    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_KEPT, Stuck, WHY_KEPT,
+    WHY_KEPT_AFTER_RESTARTS, newer_text, stuck_hints,
 };
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
@@ -140,6 +140,8 @@ pub(super) struct Groups {
     first_newer: Option<String>,
     /// The containers with an old copy of an earlier container, by the service of that copy.
     earlier: BTreeMap<String, Group>,
+    /// The containers with an old copy that is kept after restarts.
+    restarted: Group,
     pub(super) index_faults: BTreeSet<IndexFault>,
     /// The meta1 services that did not answer.
     pub(super) down_meta1: BTreeSet<String>,
@@ -183,6 +185,9 @@ impl Groups {
             self.first_newer
                 .get_or_insert_with(|| format!("on {service}, {}", newer_text(name, table)));
             self.newer.add(handled);
+        }
+        if !handled.kept_after_restarts.is_empty() {
+            self.restarted.add(handled);
         }
         for service in &handled.renamed {
             self.renamed.entry(service.clone()).or_default().add(handled);
@@ -262,6 +267,14 @@ impl Groups {
                 "otherwise save this file: it may be the only one with the data",
             ];
             group.note("earlier_copies", fact).hints(hints).hints(GET_DATA_BACK)
+        })
+    }
+
+    pub(super) fn restarted_note(&self) -> Option<Note> {
+        (self.restarted.count > 0).then(|| {
+            let fact = "the old file is kept after restarts".to_owned();
+            let note = self.restarted.note("kept_after_restarts", fact);
+            note.because(WHY_KEPT_AFTER_RESTARTS).hint(COMPARE_KEPT).warning()
         })
     }
 

@@ -322,6 +322,7 @@ impl<'a> Tally<'a> {
             .notes(problems.into_iter().map(Note::problem))
             .notes(self.groups.renamed_notes())
             .notes(self.groups.earlier_notes())
+            .notes(self.groups.restarted_note())
             .notes(down_proxies_note(&self.groups.down_proxies))
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);
