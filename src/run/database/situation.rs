@@ -250,7 +250,9 @@ fn joint_list(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> O
     }
     // The master of a pair can store nothing if its dropped peer refuses the database. It needs
     // only an election, since the peer that stays is in each majority of both lists.
-    let takes_writes = |peer: &str| row.contains(peer) || facts.content(peer).is_some();
+    let can_join = |peer: &str| facts.cached(peer).is_some() || facts.stored(peer).is_some();
+    let takes_writes =
+        |peer: &str| row.contains(peer) || (facts.content(peer).is_some() && can_join(peer));
     if stored == row && !has_quorum(cached, takes_writes) {
         return None;
     }
