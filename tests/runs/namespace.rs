@@ -141,7 +141,7 @@ pub(crate) struct Namespace {
     up: Set,
     /// The services that were unreachable at some time since the last run began.
     absent: Set,
-    /// The services that were unreachable at some time before that.
+    /// The services that were unreachable at some time before that, or have lost a file and its log.
     absent_earlier: Set,
     /// The number of runs that have begun.
     runs: usize,
@@ -276,6 +276,7 @@ impl Namespace {
     pub(crate) fn delete_file(&mut self, base: Base, address: &str) {
         note!(self, "{address} loses its file of {base}");
         let service = self.id(address);
+        self.absent_earlier.insert(service);
         self.databases[base.index()].take_file(service);
         self.databases[base.index()].forget(service);
         self.settle(base.index());

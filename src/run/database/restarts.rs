@@ -67,7 +67,8 @@ impl Facts {
     fn has_fourth_peer(&self, lead: &Lead<'_>, has_lasting_logs: bool) -> bool {
         let has_receiver = lead.content.receiver.is_some();
         if (&lead.stored | &lead.cached).len() >= RISKY_PEERS {
-            return has_receiver || !lead.cached.is_subset(&lead.stored);
+            return has_receiver
+                || (lead.cached.len() >= RISKY_PEERS && !lead.cached.is_subset(&lead.stored));
         }
         // After the old election, short-lived logs only show which peers an earlier run has made leave.
         let is_open = |service: &String| has_lasting_logs || self.cached(service).is_some();
@@ -170,7 +171,7 @@ impl Memory {
         }
         for (service, replica) in &facts.replicas {
             // The first log of a receiver shows no absence.
-            let is_member = !facts.is_idle(service) || lead.stored.contains(service);
+            let is_member = lead.cached.contains(service);
             if !self.had_fourth_peer {
                 let returns = returns.get(service).copied().unwrap_or(0);
                 self.trails.begin(service, is_member.then_some(replica.history.latest), returns);
