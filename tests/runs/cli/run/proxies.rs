@@ -54,7 +54,7 @@ fn the_report_names_a_proxy_that_is_listed_as_down_and_not_flushed() {
 
     let report = String::from_utf8(output.stdout).unwrap();
     assert!(report.contains(&format!("not flushed: {second}")), "{report}");
-    assert!(report.contains("restart it"), "{report}");
+    assert!(report.contains("warning: 1 proxy") && report.contains("restart it"), "{report}");
 }
 
 #[test]

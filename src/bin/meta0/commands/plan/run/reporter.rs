@@ -335,6 +335,7 @@ impl Reporter<'_> {
         let mut result = Report::new(COMMAND, verdict, head)
             .notes(problems)
             .notes(under_replicated_note(report))
+            .notes(down_proxies_note(&report.down_proxies))
             .notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
@@ -366,7 +367,6 @@ impl Reporter<'_> {
             notes.push(Note::with_hint("half_changed", text, hint));
         }
         notes.extend(unflushed_notes(self.namespace, report));
-        notes.extend(down_proxies_note(&report.down_proxies));
         notes
     }
 }
