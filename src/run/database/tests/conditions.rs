@@ -228,8 +228,15 @@ impl World<'_> {
     }
 
     pub(super) fn may_fetch(&self, heir: Set) -> bool {
-        self.is_quiet_for_step(self.row)
-            && self.lists_of_master() == Some([self.row; 2])
+        let is_settled =
+            self.is_quiet_for_step(self.row) && self.lists_of_master() == Some([self.row; 2]);
+        // A master that has not restarted is about to end its election with a peer that it has dropped.
+        let is_ending = self.also.restarted != 0
+            && self.master.is_some_and(|master| self.also.restarted >> master.service & 1 == 0)
+            && self
+                .lists_of_master()
+                .is_some_and(|[stored, cached]| stored != cached && stored & !cached == 0);
+        (is_settled || is_ending)
             && self.master.is_some_and(|master| 1 << master.service != heir)
             && self.row & self.current() & heir != 0
             && self.master.is_some_and(|master| {

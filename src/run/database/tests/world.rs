@@ -1,7 +1,5 @@
 //! All that can be known of a database with five services, as sets of bits.
 
-use std::collections::BTreeMap;
-
 use crate::plan::course::{Course, Peers};
 use crate::proxy::{Fetch, History};
 use crate::run::database::trail::{Logs, Returns, Trails};
@@ -215,9 +213,13 @@ impl World<'_> {
         for service in (0..SERVICES).filter(|_| self.also.restarted != 0) {
             let unbroken_since = u64::from(self.also.restarted >> service & 1);
             trails.begin(&name(service), Some(0), 0);
-            logs.insert(name(service), Some(History { unbroken_since, ..History::default() }));
+            logs.insert(
+                name(service),
+                Some(History { id: Some(0), unbroken_since, ..History::default() }),
+            );
         }
-        trails.follow(&logs, &Returns::new(), None);
+        let master = self.master.map(|master| name(master.service));
+        trails.follow(&logs, &Returns::new(), master.as_ref());
         trails
     }
 
