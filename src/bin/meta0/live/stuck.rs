@@ -97,8 +97,8 @@ pub(crate) const COMPARE_KEPT: &str = "before you remove such a file, compare it
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
 
 /// Why old copies are kept after restarts.
-pub(crate) const WHY_KEPT_AFTER_RESTARTS: &str = "the master and another peer were away during the move. A \
-    peer can then lack a write although it has the right version, so no remaining file is known to be complete";
+pub(crate) const WHY_KEPT_AFTER_RESTARTS: &str = "the master and another peer seem to have been away during the \
+    move. A peer can then lack a write although it has the right version, so no remaining file is known to be complete";
 
 /// Why old copies are kept.
 pub(crate) const WHY_KEPT: &str =
