@@ -99,7 +99,8 @@ impl Memory {
         let fetch = facts.history(heir).fetch;
         // A source that renames its file leaves the election, and can have a new file already.
         let has_failed = fetch == Fetch::Failed || is_unmarked;
-        if facts.lacks_file(source) || (has_failed && facts.history(source).has_resigned) {
+        let has_resigned = facts.history(source).has_resigned && !self.is_source_ending;
+        if facts.lacks_file(source) || (has_failed && has_resigned) {
             self.renamed.insert(source.clone());
         }
         if facts.depth < Depth::Master || fetch == Fetch::Running {

@@ -18,6 +18,8 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) passed: Peers,
     /// The latest fetch, until a look shows its result.
     pub(in crate::run) fetching: Option<Succession>,
+    /// Whether the source of that fetch had stored peers that end its election. It can then leave at any time.
+    pub(in crate::run) is_source_ending: bool,
     /// Whether it has seen the signs of a change with at least four peers.
     pub(in crate::run) had_fourth_peer: bool,
     /// What the election log of each peer has shown.

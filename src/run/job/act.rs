@@ -222,6 +222,7 @@ async fn fetch(
 ) -> Result<(), Hindrance> {
     let source = permit.source().clone();
     memory.fetching = Some(Succession { source: source.clone(), heir: permit.heir().clone() });
+    memory.is_source_ending = permit.is_source_ending;
     memory.heirs.insert(permit.heir().clone());
     memory.checked = None;
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;

@@ -168,7 +168,13 @@ impl FetchFile {
         // that has restarted gives up a file of its own, which may be whole.
         let full_check = !facts.memory.passed.contains(&source)
             || (facts.is_doubted(heir) && lead.content.receiver.as_ref() != Some(heir));
-        Ok(Self { source, heir: heir.clone(), peers: row.clone(), full_check })
+        Ok(Self {
+            source,
+            heir: heir.clone(),
+            peers: row.clone(),
+            full_check,
+            is_source_ending: !lead.has_only(row),
+        })
     }
 }
 

@@ -49,6 +49,8 @@ pub(in crate::run) struct FetchFile {
     pub(super) heir: String,
     pub(super) peers: Peers,
     pub(super) full_check: bool,
+    /// Whether the election still has a peer that the source has dropped.
+    pub(in crate::run) is_source_ending: bool,
 }
 
 /// Deletes the file of a service.

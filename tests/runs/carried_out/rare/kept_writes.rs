@@ -1,6 +1,7 @@
-//! A rare schedule in which a slave keeps a write that its master has rolled back.
+//! Rare schedules in which a slave may keep a write that its master has rolled back.
 
-use super::assert_all_need;
+use super::{assert_all_need, parse};
+use crate::carried_out::assert_holds;
 use crate::carried_out::watch::Excuse;
 use crate::namespace::Flaw;
 
@@ -24,4 +25,19 @@ fn known_gap_a_slave_that_keeps_a_rolled_back_write_loses_a_write() {
             "patience": 0, "release": "V5_2_3", "removes_kept": true, "replicas": 5,
             "seed": 19, "state": {"Renumbered": [4, 1, 0, 5]}, "writes": 60}"#],
     );
+}
+
+/// The master leaves the election by itself, just after a slave has fetched from it.
+#[test]
+fn a_dropped_master_that_leaves_has_renamed_no_file() {
+    assert_holds(&parse(
+        r#"{"bases": [{"first": 3, "is_only_resized": true, "past": "Stale"}, {"first": 1,
+            "is_only_resized": true, "past": "FileLost"}, {"first": 3, "is_only_resized": true,
+            "past": "FileLost", "surplus": 1}], "batch": 1, "digits": 1, "faults": {"orphans":
+            40, "writes_between_peers": 10}, "jobs": 8, "legs": [{"incidents": [[15,
+            "RequestLost"], [2, "ReplyLost"], [76, "Stop"]], "pause": 119, "removes_kept": true,
+            "replayed_links": 255, "scope": "Whole"}], "patience": 20, "release": "Master",
+            "removes_kept": true, "replicas": 3, "returns_singly": true, "seed": 516032,
+            "state": {"Halfway": 14}}"#,
+    ));
 }
