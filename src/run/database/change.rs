@@ -80,7 +80,10 @@ fn prepare(view: &View<'_>, lead: &Lead<'_>, next: &Peers) -> Check<Option<Step>
     if let Some(step) = link_pair(view)? {
         return Ok(Some(step));
     }
+    // A receiver follows no master outside the row, and so can't answer until that master is back in it.
+    let adds_master = !row.contains(lead.master) && next.contains(lead.master);
     if next != row
+        && !adds_master
         && let Some(step) = view.load(next)
     {
         return Ok(Some(step));

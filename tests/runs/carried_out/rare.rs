@@ -3,6 +3,7 @@
 //! Each fault is placed at a [named request](Moment::At), so it stays there if other requests change.
 
 mod containers;
+mod former_masters;
 mod kept_writes;
 mod removals;
 
@@ -160,25 +161,6 @@ fn known_gap_a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_a_write() {
                 {"Freeze": [6, 108]}]], "scope": "Whole"}], "patience": 0, "release": "Master",
                 "replicas": 3, "seed": 69, "state": "Healthy", "writes": 60}"#],
     );
-}
-
-/// An old list of meta0 gives the master of a pair its former peer, which later refuses its writes. The file of that
-/// peer is still readable.
-#[test]
-fn a_master_whose_former_peer_refuses_its_writes_is_elected_again() {
-    assert_holds(&parse(
-        r#"{"allows_changed": true, "bases": [{"past": "Stale", "surplus": -1}, {"first": 2,
-            "is_only_resized": true, "more_moves": 1, "past": "Written", "surplus": 1}, {"past":
-            "FileLost"}], "batch": 200, "digits": 1, "faults": {"failed_fetches": 40,
-            "late_links": 25, "races": 10, "writes_between_peers": 40}, "has_defaults": true,
-            "jobs": 1, "legs": [{"incidents": [[4, {"FreezeMeta0": 2}], [10,
-            {"LateCopyAndRestarts": 2}], [2, {"Down": 5}], [0, "LateCopy"], [4, {"Down": 4}],
-            [38, "Stop"]], "scope": "Whole"}, {"incidents": [[15, "Kill"]], "pause": 119,
-            "scope": "Whole"}, {"incidents": [[0, {"PageInstead": 502}], [1, {"Down": 1}], [24,
-            "ReplyLost"], [4, {"FreezeProxy": 53}], [5, {"Down": 4}]], "replayed_links": 255,
-            "scope": "Audit"}], "release": "Master", "replicas": 3, "returns_singly": true,
-            "seed": 183908, "state": "Healthy", "wave": 2}"#,
-    ));
 }
 
 #[test]
