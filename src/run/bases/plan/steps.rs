@@ -53,8 +53,9 @@ impl Plan {
     ///     r#"{"from":"a","to":"d"}"#,
     ///     r#"{"system":{"sys.peers":"a,b,c,d"}}"#,
     ///     r#"{"00AF":["a","b","c","d"]}"#,
-    ///     r#"{"system":{"sys.meta0.copy":"","sys.peers":"b,c,d"}}"#,
+    ///     r#"{"system":{"sys.meta0.copy":"d","sys.peers":"b,c,d"}}"#,
     ///     r#"{"00AF":["b","c","d"]}"#,
+    ///     r#"{"system":{"sys.meta0.copy":""}}"#,
     /// ]));
     /// let copy = steps.iter().find(|step| step.kind() == StepKind::Copy).unwrap();
     /// assert_eq!(copy.route(), "/v3.0/NS/admin/copy");
