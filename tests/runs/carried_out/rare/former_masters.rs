@@ -1,4 +1,4 @@
-//! Rare schedules in which a master is elected with peers that the row no longer has.
+//! Rare schedules in which the peers of the master differ from the row.
 
 use super::parse;
 use crate::carried_out::assert_holds;
