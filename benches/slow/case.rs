@@ -7,7 +7,9 @@ use meta0::files::{RulesFile, Setup};
 use meta0::parts::ServicesOf;
 use meta0::questions::{LossOptions, Round, Scenario};
 use meta0::review::Wish;
-use meta0::{Base, BootstrapOptions, Digits, Level, MissingLocation, PrefixMapping, Topology};
+use meta0::{
+    Base, BootstrapOptions, DeadBases, Digits, Level, MissingLocation, PrefixMapping, Topology,
+};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
@@ -35,6 +37,11 @@ enum Question {
     /// One step that adds a host.
     Grow {
         host: Host,
+    },
+    Check,
+    /// The rules of the file are the old ones.
+    Compare {
+        replicas: u16,
     },
 }
 
@@ -179,11 +186,17 @@ fn change_rules(rules: &mut Value, cluster: &Cluster, random: &mut StdRng) {
     if random.random_bool(0.15) {
         rules["spread"] = json!(true);
     }
+    if random.random_bool(0.3) {
+        let replicas = usize::try_from(rules["replicas"].as_u64().unwrap()).unwrap();
+        let mean_load = (Digits::MAX.count() * replicas).div_ceil(cluster.services());
+        let percent = [100, 101, 103, 110, 130].choose(random).unwrap();
+        rules["max_load"] = json!({"*": mean_load * percent / 100});
+    }
 }
 
 fn draw_question(cluster: &Cluster, random: &mut StdRng) -> Question {
     let level = *LEVELS.choose(random).unwrap();
-    match random.random_range(0..10) {
+    match random.random_range(0..12) {
         0..3 => PLAIN,
         3..6 => {
             let max_moves = [100, 1_000, 4_000, 8_000, 15_000, 40_000].choose(random).copied();
@@ -192,7 +205,9 @@ fn draw_question(cluster: &Cluster, random: &mut StdRng) -> Question {
         6 => Question::Rebalance { max_moves: None, max_moves_per_base: Some(1) },
         7 => Question::Outlive { losses: random.random_range(1..=2), level },
         8 => Question::Lose { domain: cluster.any(level, random) },
-        _ => Question::Grow { host: cluster.clone().add_host(random) },
+        9 => Question::Grow { host: cluster.clone().add_host(random) },
+        10 => Question::Check,
+        _ => Question::Compare { replicas: random.random_range(3..=5) },
     }
 }
 
@@ -217,6 +232,8 @@ impl Command {
             }
             Question::Lose { domain } => lose(setup, domain),
             Question::Grow { host } => grow(setup, host),
+            Question::Check => drop(black_box(setup.review(&Wish::check()))),
+            Question::Compare { replicas } => compare(&setup, *replicas),
         }
     }
 
@@ -230,6 +247,8 @@ impl Command {
             Question::Outlive { .. } => "outlive",
             Question::Lose { .. } => "lose",
             Question::Grow { .. } => "grow",
+            Question::Check => "check",
+            Question::Compare { .. } => "compare",
         }
     }
 
@@ -246,6 +265,8 @@ impl Command {
             Question::Grow { host } => {
                 format!("grow '{}.d{{0..{}}}'", host.name(Level::Host), host.volumes - 1)
             }
+            Question::Check => "check".to_owned(),
+            Question::Compare { replicas } => format!("compare --replicas {replicas}"),
         }
     }
 }
@@ -255,8 +276,17 @@ fn lose(setup: Setup, domain: &str) {
     let failed = topology.select(domain);
     let loss = LossOptions::new(options.get_rules()).tolerance(options.get_tolerance());
     drop(black_box(mapping.lose(&topology, &failed, &loss.temporary())));
+    let options = options.dead(DeadBases::Recreate);
     let repair = Setup::new(topology.with_down(&failed), mapping, options);
-    drop(black_box(repair.review(&Wish::rebalance())));
+    drop(black_box(repair.review(&Wish::rebalance().without_advice())));
+}
+
+fn compare(old: &Setup, replicas: u16) {
+    let mut new = old.clone();
+    new.options = new.options.rules(old.options.get_rules().with_replicas(replicas).unwrap());
+    if let Ok(review) = new.review(&Wish::rebalance()) {
+        drop(black_box(old.compare(&review)));
+    }
 }
 
 fn grow(setup: Setup, host: &Host) {
