@@ -35,17 +35,39 @@ impl<'a> Task<'a> {
             Err(RebalanceError::Unsatisfiable(proof)) if proof.max_load.is_some() => proof,
             result => return result,
         };
-        if let Some(task) = Self::with_stated_caps(mapping, topology, &goal) {
-            return task.tightened(mapping, topology, &goal);
+        let unlimited = topology.without_max_loads();
+        let can_loosen = goal.rules().has_default_caps()
+            && Task::whole_repair(mapping, &unlimited, &goal).is_some();
+        let loosest = can_loosen.then(|| stated(&goal, topology));
+        if can_loosen {
+            match Self::fitting(mapping, topology, &goal, loosest) {
+                Ok(task) => return task.tightened(mapping, topology, &goal),
+                Err(RebalanceError::Unsatisfiable(looser)) => {
+                    proof.max_load = looser.max_load.or(proof.max_load);
+                }
+                Err(error) => return Err(error),
+            }
         }
 
-        // The maximum load in the error ignores fixed replicas, so it may be too low.
-        let fits = |raised: &Topology| {
-            Task::fitting(mapping, raised, &goal, None).is_ok()
-                || Task::with_stated_caps(mapping, raised, &goal).is_some()
-        };
-        proof.max_load = Some(topology.smallest_max_load(mapping.num_bases(), fits));
+        // The load in an error is a lower bound: the shares ignore fixed replicas, and a higher maximum can
+        // tighten the default caps.
+        while let Some(load) = proof.max_load.filter(|&load| load < mapping.num_bases() as u64)
+            && let Err(RebalanceError::Unsatisfiable(next)) =
+                Task::fitting(mapping, &topology.with_max_loads_raised(load), &goal, loosest)
+        {
+            proof.max_load = next.max_load.max(Some(load + 1));
+        }
         Err(RebalanceError::Unsatisfiable(proof))
+    }
+
+    /// The task without default caps on an `unlimited` cluster, if it replaces replicas that are down.
+    fn whole_repair(
+        mapping: &'a PrefixMapping,
+        unlimited: &'a Topology,
+        goal: &Goal,
+    ) -> Option<Self> {
+        let task = Self::under(mapping, unlimited, goal.clone(), Some(stated(goal, unlimited)));
+        task.ok().filter(Self::replaces_down)
     }
 
     /// The task under some rules or the default ones, with their floors if these fit.
@@ -57,26 +79,16 @@ impl<'a> Task<'a> {
     ) -> Result<Self, RebalanceError> {
         let task = Self::under(mapping, topology, goal.clone(), rules)?;
         let rules = task.bounds.rules;
-        if task.fits_max_loads() {
-            Ok(task)
-        } else if rules.has_floors() {
-            Self::fitting(mapping, topology, goal, Some(rules.without_floors()))
-        } else {
-            let proof = Unsatisfiable::overloaded(&task.topology, rules.to_rules(), 0);
-            Err(RebalanceError::Unsatisfiable(proof))
+        match task.needed_max_load() {
+            None => Ok(task),
+            Some(_) if rules.has_floors() => {
+                Self::fitting(mapping, topology, goal, Some(rules.without_floors()))
+            }
+            Some(load) => {
+                let proof = Unsatisfiable::overloaded(&task.topology, rules.to_rules(), load);
+                Err(RebalanceError::Unsatisfiable(proof))
+            }
         }
-    }
-
-    /// The task without default caps, if it replaces replicas that are down, and all replicas fit.
-    fn with_stated_caps(
-        mapping: &'a PrefixMapping,
-        topology: &'a Topology,
-        goal: &Goal,
-    ) -> Option<Self> {
-        let task =
-            Self::under(mapping, topology, goal.clone(), Some(stated(goal, topology))).ok()?;
-        (goal.rules().has_default_caps() && task.replaces_down() && task.fits_max_loads())
-            .then_some(task)
     }
 
     /// The task with the tightest default caps under which as many replicas fit as in this one.
@@ -119,15 +131,10 @@ impl<'a> Task<'a> {
         topology: &'a Topology,
         goal: Goal,
     ) -> Option<(Self, Vec<Base>)> {
-        let unlimited =
-            topology.with_each(topology.by_location(), |service| service.with_max_load(None));
+        let unlimited = topology.without_max_loads();
         let rules = Some(stated(&goal, topology));
-        let whole = Task::under(mapping, &unlimited, goal.clone(), rules).ok()?;
-        if !whole.replaces_down() {
-            return None;
-        }
-
-        let mut goal = whole.without_other_work(goal, topology);
+        let mut goal =
+            Task::whole_repair(mapping, &unlimited, &goal)?.without_other_work(goal, topology);
         let mut left_out = Vec::new();
         loop {
             let task = Task::under(mapping, &unlimited, goal.clone(), rules).ok()?;

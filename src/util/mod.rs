@@ -1,6 +1,7 @@
 //! Small tools that know nothing about clusters: typed indices, lists, and parts of messages and of
 //! JSON.
 
+mod bisect;
 mod counts;
 mod debug;
 #[cfg(test)]
@@ -18,6 +19,7 @@ mod text;
 pub use limit::Limit;
 pub use text::WordError;
 
+pub(crate) use bisect::bisect;
 pub(crate) use counts::{grouped, plural};
 pub(crate) use debug::{Brief, BriefText, debug_struct, each_brief};
 pub(crate) use example::example;

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::{Domain, Topology, TopologyError};
 use crate::cluster::location::Level;
 use crate::cluster::rules::Rules;
+use crate::util::bisect;
 
 /// The caps of single domains.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -121,6 +122,10 @@ impl Topology {
         self.services.iter().any(|service| service.max_load().is_some())
     }
 
+    pub(crate) fn without_max_loads(&self) -> Self {
+        self.with_each(self.by_location(), |service| service.with_max_load(None))
+    }
+
     /// The same topology, in which all maximum loads below `least` rise to it.
     pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
         let least = u32::try_from(least).unwrap_or(u32::MAX);
@@ -138,17 +143,7 @@ impl Topology {
     /// The smallest number to which all lower maximum loads have to rise, so that `fits` accepts
     /// the topology. `fits` must reject `self`, and accept a maximum of `bases`.
     pub(crate) fn smallest_max_load(&self, bases: usize, fits: impl Fn(&Self) -> bool) -> u64 {
-        // A binary search. No maximum load is below 1, so a rise to 1 leaves the rejected topology.
-        let mut too_small = 1;
-        let mut enough = u32::try_from(bases).unwrap_or(u32::MAX);
-        while too_small + 1 < enough {
-            let middle = u32::midpoint(too_small, enough);
-            if fits(&self.with_max_loads_raised(middle.into())) {
-                enough = middle;
-            } else {
-                too_small = middle;
-            }
-        }
-        enough.into()
+        // No maximum load is below 1, so a rise to 1 leaves the rejected topology.
+        bisect(1, bases as u64, |load| fits(&self.with_max_loads_raised(load)))
     }
 }

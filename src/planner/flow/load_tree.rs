@@ -91,6 +91,12 @@ impl LoadTree {
         tree
     }
 
+    /// A tree without bands, in which the services have these excesses. A negative one is a deficit.
+    pub(crate) fn without_arcs(excess: impl Iterator<Item = i64>) -> Self {
+        let excess: Vec<_> = excess.collect();
+        Self::new(vec![NodeSpec::ROOT; excess.len() + 1], &excess, 0)
+    }
+
     /// The range of each node. If no load keeps its band and all bands below, the range is its
     /// band.
     fn ranges(&self) -> Vec<LoadRange> {

@@ -166,4 +166,4 @@ mod waiting;
 pub(crate) use bases::{Bases, Before, Changed, Short};
 pub(crate) use load_tree::{LoadTree, NodeSpec};
 pub(crate) use random::Random;
-pub(crate) use solver::{FairLoad, Mixing, Solver, TieBreakers};
+pub(crate) use solver::{FairLoad, Mixing, Overflow, Solver, TieBreakers};

@@ -114,18 +114,10 @@ impl<'a> Solver<'a> {
 
     /// Moves replicas until no source is left. Returns the bases, and the potentials of the nodes,
     /// which prove that no flow is cheaper. The replicas must fit under the limits of the nodes.
-    pub(crate) fn run(self, mixing: Mixing) -> (Bases<'a>, Vec<i64>) {
-        self.try_run(mixing).expect("a task has room for its replicas")
-    }
-
-    /// Like [`Solver::run`], but `None` if the limits of the nodes leave no room.
-    pub(crate) fn try_run(mut self, mixing: Mixing) -> Option<(Bases<'a>, Vec<i64>)> {
-        if mixing == Mixing::None {
-            self.ignore_spread();
-        }
+    pub(crate) fn run(mut self, mixing: Mixing) -> (Bases<'a>, Vec<i64>) {
         debug_check_tree(&self.tree, &self.short);
         let has_broken_bases = self.bases.is_any_changed;
-        if self.has_urgent_copies && mixing != Mixing::None {
+        if self.has_urgent_copies {
             self.place_urgent_copies();
         }
 
@@ -148,7 +140,7 @@ impl<'a> Solver<'a> {
 
         while self.has_source() {
             // Without limits, penalty arcs lead from every source to a deficit.
-            let raise = self.lowest_raise()?;
+            let raise = self.lowest_raise().expect("a task has room for its replicas");
             debug_assert!(raise > 0, "the search missed a tight arc");
             self.raise_by(raise);
             debug_check_tree(&self.tree, &self.short);
@@ -158,7 +150,23 @@ impl<'a> Solver<'a> {
         self.break_ties(mixing, passes);
         debug_check_tree(&self.tree, &self.short);
         debug_check_bases(&self.bases, &self.tree, self.caps);
-        Some((self.bases, self.tree.potential))
+        (self.bases, self.tree.potential)
+    }
+
+    /// Takes replicas from the sources to the deficits, as far as paths exist. Returns what is left.
+    pub(crate) fn fill_rooms(&mut self) -> Option<Overflow> {
+        self.ignore_spread();
+        self.take_all_paths(&[CapKind::Rules]);
+        while self.has_source()
+            && let Some(raise) = self.lowest_raise()
+        {
+            self.raise_by(raise);
+            self.take_all_paths(&[CapKind::Rules]);
+        }
+        let lacking = self.short.iter().map(|short| i64::from(short.lacking));
+        let replicas = lacking.chain(self.tree.excess.iter().map(|&excess| excess.max(0))).sum();
+        let full = self.queue.iter().filter_map(|&node| self.as_place(node)).collect();
+        (replicas > 0).then_some(Overflow { replicas, full })
     }
 
     /// Gives the short bases of one turn after the other as many replicas as the deficits allow. Returns
@@ -167,20 +175,13 @@ impl<'a> Solver<'a> {
         mut self,
         turns: impl Iterator<Item = &'t [Short]>,
     ) -> (Bases<'a>, Vec<Short>) {
-        self.ignore_spread();
         let mut left = Vec::new();
         for turn in turns {
             // The new sources have the potential 0, and no arc from them may have a negative reduced cost.
             let highest = self.tree.potential.iter().copied().max().unwrap_or(0);
             self.tree.potential.iter_mut().for_each(|potential| *potential -= highest);
             self.short = turn.to_vec();
-            self.take_all_paths(&[CapKind::Rules]);
-            while self.has_source()
-                && let Some(raise) = self.lowest_raise()
-            {
-                self.raise_by(raise);
-                self.take_all_paths(&[CapKind::Rules]);
-            }
+            self.fill_rooms();
             left.append(&mut self.short);
         }
         (self.bases, left)
@@ -330,6 +331,14 @@ impl<'a> Solver<'a> {
     }
 }
 
+/// The replicas that find no room.
+#[derive(Debug)]
+pub(crate) struct Overflow {
+    pub(crate) replicas: i64,
+    /// The services that paths from these replicas reach. None of them has room.
+    pub(crate) full: Vec<Place>,
+}
+
 /// The preferences that break ties between equally good moves.
 #[derive(Debug, Clone)]
 pub(crate) struct TieBreakers<'a> {
@@ -364,8 +373,6 @@ pub(crate) enum Mixing {
     Free,
     /// Bases get as few moves as possible.
     FewMovesPerBase,
-    /// No effort. This is the fastest.
-    None,
 }
 
 /// The caps that a change of a base has to keep. Each kind allows more than the one before.

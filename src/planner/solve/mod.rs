@@ -10,8 +10,8 @@
 
 mod changes;
 mod decommission;
+mod room;
 mod start;
-mod turns;
 
 use self::start::InitialFlow;
 use super::flow::{Bases, Mixing};
@@ -86,16 +86,6 @@ impl Task<'_> {
         let lower_bound = usize::try_from(bound.max(0)).unwrap_or(usize::MAX);
         let certificate = potentials.by_name(&self.topology);
         Proof { certificate, lower_bound, bands: *bands }
-    }
-
-    /// Whether all replicas have room under the maximum loads. Without fixed replicas, the shares
-    /// prove this.
-    pub(super) fn fits_max_loads(&self) -> bool {
-        if !self.may_miss_bands || !self.topology.has_max_loads() {
-            return true;
-        }
-        let (start, load_nodes) = self.start(self.survey());
-        start.solver(&load_nodes.nodes).try_run(Mixing::None).is_some()
     }
 }
 

@@ -1,12 +1,54 @@
-//! Finds the bases that have no room under the maximum loads, if the most endangered ones choose first.
+//! Finds out what has room under the maximum loads.
+//!
+//! These flows ignore the bands: each service lacks as many replicas as it has room for. So they move only
+//! the replicas that have to move.
 
 use crate::cluster::{Base, Topology};
-use crate::planner::flow::{LoadTree, NodeSpec, Short};
+use crate::planner::flow::{LoadTree, Overflow, Short};
 use crate::planner::task::Task;
+use crate::util::{Place, bisect};
 
 impl Task<'_> {
-    /// The bases that keep lacking replicas: those that the flow has changed on the way, and the others.
-    /// `limited` has the maximum loads.
+    /// The smallest load to which all lower maximum loads have to rise, so that all replicas have room under
+    /// the caps of this task. `None` if they have room already.
+    pub(in crate::planner) fn needed_max_load(&self) -> Option<u64> {
+        // Without fixed replicas, the shares prove that all replicas fit.
+        if !self.may_miss_bands || !self.topology.has_max_loads() {
+            return None;
+        }
+        let (start, load_nodes) = self.start(self.survey());
+        let bases = self.mapping.num_bases() as u64;
+        let limits: Vec<_> = self.topology.by_place().map(|service| service.limit(bases)).collect();
+        let room = |place: Place, max_load: u64| {
+            let limit =
+                if self.caps.is_open(place) { limits[place.index()].max(max_load) } else { 0 };
+            limit.saturating_sub(load_nodes.fixed[place.index()]).cast_signed()
+        };
+        let places = Place::all(limits.len());
+        let excess = places.clone().map(|place| start.kept.loads[place.index()] - room(place, 0));
+        let tree = LoadTree::without_arcs(excess);
+        let mut solver = start.solver_on(tree);
+
+        // The replicas that are left can only go to the services that they reach, and these are full. So
+        // the maximum has to rise until they have this room. The same flow then continues.
+        let mut max_load = 0;
+        while max_load < bases
+            && let Some(Overflow { replicas, full }) = solver.fill_rooms()
+        {
+            let gain = |place: Place, higher: u64| room(place, higher) - room(place, max_load);
+            let is_enough =
+                |higher| full.iter().map(|&place| gain(place, higher)).sum::<i64>() >= replicas;
+            let higher = bisect(max_load, bases, is_enough);
+            for place in places.clone() {
+                solver.tree.excess[place.index()] -= gain(place, higher);
+            }
+            max_load = higher;
+        }
+        (max_load > 0).then_some(max_load)
+    }
+
+    /// The bases that keep lacking replicas if the most endangered ones choose first: those that the flow has
+    /// changed on the way, and the others. `limited` has the maximum loads.
     pub(in crate::planner) fn bases_without_room(
         &self,
         limited: &Topology,
@@ -21,7 +63,6 @@ impl Task<'_> {
             return (stuck, Vec::new());
         }
 
-        // In this tree without arcs, each service lacks as many replicas as it has room for.
         let (mut start, load_nodes) = self.start(survey);
         let loads = load_nodes.with_fixed(&start.kept.loads);
         let bases = self.mapping.num_bases() as u64;
@@ -29,8 +70,7 @@ impl Task<'_> {
             .by_place()
             .zip(loads)
             .map(|(service, load)| service.limit(bases).saturating_sub(load));
-        let deficits: Vec<_> = rooms.map(|room| -room.cast_signed()).collect();
-        let tree = LoadTree::new(vec![NodeSpec::ROOT; deficits.len() + 1], &deficits, 0);
+        let tree = LoadTree::without_arcs(rooms.map(|room| -room.cast_signed()));
 
         // A dead base has no data to save.
         let turn = |short: &Short| self.counts(short.base as usize).up.wrapping_sub(1);

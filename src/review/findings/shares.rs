@@ -59,8 +59,7 @@ impl Imbalance {
     }
 
     fn is_due_to_max_loads(&self, cluster: &Topology, digits: Digits, rules: RulesInForce) -> bool {
-        let unlimited =
-            cluster.with_each(cluster.by_location(), |service| service.with_max_load(None));
+        let unlimited = cluster.without_max_loads();
         Self::new(&unlimited, digits, rules).is_some_and(|other| other.has_clearly_more_space(self))
     }
 

@@ -191,7 +191,7 @@ fn a_decommission_keeps_the_maximum_loads_or_names_the_smallest_that_fits() {
 /// Up to a maximum of 10, `h0` has an even cap of 3, so each of the six bases needs `b` or `c`.
 /// From 11 on, this cap is 2, and each needs both.
 #[test]
-fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
+fn with_spread_a_decommission_names_the_smallest_maximum_although_higher_ones_fail() {
     let topology = topology("a=h1.v0<7 b=h1.v1<7 c=h2.v0<7 d=h0.v0 e=h0.v1 f=h0.v2");
     let row = |base| format!("{base:X}: d e {}", if base < 6 { "a gone" } else { "b c" });
     let mapping = mapping(1, &(0..13).map(row).join(" | "));
@@ -200,7 +200,7 @@ fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
     let plan = |floor| mapping.decommission(&raised(&topology, floor), ["a", "gone"], &options);
 
     let Err(DecommissionError::Unsatisfiable(error)) = plan(7) else { panic!("{:?}", plan(7)) };
-    assert_eq!(error.max_load, Some(13));
+    assert_eq!(error.max_load, Some(10));
     assert_eq!((7..=13).filter(|&floor| plan(floor).is_ok()).collect_vec(), [10, 13]);
 }
 
@@ -208,7 +208,7 @@ fn with_spread_a_decommission_can_fit_below_the_maximum_that_it_names() {
 /// a share of at most 16 and an even cap of 1, so the bases of `a` can't get a second replica.
 /// From 8 on, this cap is 2, and all 16 bases need `c`.
 #[test]
-fn with_spread_and_holds_a_rebalance_can_fit_below_the_maximum_that_it_names() {
+fn with_spread_and_holds_a_rebalance_names_the_smallest_maximum_although_higher_ones_fail() {
     let topology = topology("a=r1.h2.v0 b=r0.h0.v0 c=r0.h1.v0<1");
     let mapping = mapping(1, &(0..9).map(|base| format!("{base:X}: a")).join(" | "));
     let rules = notation::rules(2, 1).spread(true).at_most(Level::Rack, 1).unwrap();
@@ -216,7 +216,7 @@ fn with_spread_and_holds_a_rebalance_can_fit_below_the_maximum_that_it_names() {
     let plan = |floor| mapping.rebalance(&raised(&topology, floor), &options);
 
     let Err(RebalanceError::Unsatisfiable(error)) = plan(1) else { panic!("{:?}", plan(1)) };
-    assert_eq!(error.max_load, Some(16));
+    assert_eq!(error.max_load, Some(7));
     assert_eq!((1..=16).filter(|&floor| plan(floor).is_ok()).collect_vec(), [7, 16]);
     assert_eq!([7, 16].map(|floor| plan(floor).unwrap().moves()), [7, 16]);
 

@@ -116,7 +116,7 @@ impl Solver<'_> {
 
         let passes = match mixing {
             Mixing::Free => passes_to_mix(max_moves, self.bases.width, self.bases.changed.len()),
-            Mixing::FewMovesPerBase | Mixing::None => 1,
+            Mixing::FewMovesPerBase => 1,
         };
         let mut badly_spread = [crowded, below_floors].concat();
         if !self.waiting.is_empty() {
