@@ -30,7 +30,15 @@ impl Case<'_> {
     /// Plans until each changed base has a way to elect a master.
     pub(super) fn feasible_plan(&self) -> Result<Feasible, ReplaceError> {
         let mut stopped = self.mapping.bases_without_quorum(&self.topology);
-        let mut feasible = self.with_obstacles(self.plan(&[])?, Vec::new());
+        // A complete rebalance would change each stuck base, so the plan with them isn't worth its time.
+        let changes_all = self.wish.is_rebalance() && !self.is_limited() && !self.has_holds();
+        let stuck = if changes_all && !stopped.is_empty() {
+            self.mapping.stuck_bases(&self.topology)
+        } else {
+            Vec::new()
+        };
+        stopped.retain(|base| stuck.binary_search(base).is_err());
+        let mut feasible = self.with_obstacles(self.plan(&stuck)?, stuck);
         for attempt in 1..=TRIES {
             let without_master = self.without_master(&feasible, &stopped);
             if without_master.is_empty() {
