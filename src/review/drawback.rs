@@ -37,7 +37,7 @@ pub struct Drawback {
     pub text: String,
     /// Why the first proposal is no advice, as a sentence. Only warnings have this.
     pub obstacle: Option<String>,
-    /// What may help, the best first. A review plans these, and keeps none here. Serde skips them.
+    /// What may help, the best first. A review with advice plans these, and keeps none here. Serde skips them.
     #[serde(skip)]
     pub proposals: Vec<Proposal>,
     /// What is wrong with the locations, if it is about them. Serde skips it.

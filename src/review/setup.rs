@@ -112,7 +112,8 @@ impl Setup {
     /// Plans as the command line does, and judges the plan. The [module](crate::review) has an
     /// example.
     ///
-    /// This takes one plan and a few checks, and a few more plans for each drawback with advice.
+    /// This takes one plan and a few checks, and a few more plans for each drawback with
+    /// [advice](Wish::without_advice).
     /// The plan has the name of the namespace, so a `Run` refuses it for any
     /// other. Dead bases are a mistake until the options say what to do. A rebalance leaves them out meanwhile,
     /// so that the other bases can be [repaired](Review::repair).
@@ -130,7 +131,7 @@ impl Setup {
         let has_dead_bases = |mistake: &Mistake| matches!(mistake, Mistake::DeadBases { .. });
         let result = match resolved {
             Ok(wish) if wish.is_check() && !mistakes.is_empty() => {
-                self.check_as_most_bases(&mistakes)
+                self.check_as_most_bases(wish, &mistakes)
             }
             Ok(wish) if wish.is_rebalance() && mistakes.iter().any(has_dead_bases) => {
                 let mut setup = self.clone();
@@ -157,7 +158,11 @@ impl Setup {
 
     /// The check with the digits and the replicas that most bases have, if the mistakes say that they
     /// contradict the defaults. A check changes nothing, and has to work when some bases are broken.
-    fn check_as_most_bases(&self, mistakes: &[Mistake]) -> Result<Review, Box<Refusal>> {
+    fn check_as_most_bases(
+        &self,
+        check: Wish,
+        mistakes: &[Mistake],
+    ) -> Result<Review, Box<Refusal>> {
         let mut setup = self.clone();
         let mut taken_replicas = None;
         for mistake in mistakes {
@@ -182,7 +187,7 @@ impl Setup {
         }
 
         // No plan is made from this number unless it is stated, so the advice states it.
-        let mut review = setup.review_resolved(Wish::check())?;
+        let mut review = setup.review_resolved(check)?;
         for advice in &mut review.advice {
             let settings = &mut advice.proposal.settings;
             *settings = Setting::merged(taken_replicas.as_slice(), settings);

@@ -13,6 +13,7 @@ pub struct Wish {
     pub(super) operation: Operation,
     pub(super) bases: Option<Vec<Base>>,
     pub(super) strategy: Strategy,
+    pub(super) skips_advice: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -87,6 +88,13 @@ impl Wish {
     /// Sets the strategy of a decommission. Defaults to the optimal one.
     pub fn strategy(self, strategy: Strategy) -> Self {
         Self { strategy, ..self }
+    }
+
+    /// Saves the plans that a monitor doesn't need: the review has no [advice](super::Review::advice), and no
+    /// [repair](super::Review::repair). Its plan and its verdict are the same, and its drawbacks keep their
+    /// [proposals](super::Drawback::proposals). A refusal still has its remedies.
+    pub fn without_advice(self) -> Self {
+        Self { skips_advice: true, ..self }
     }
 
     pub(super) const fn is_bootstrap(&self) -> bool {
@@ -168,6 +176,6 @@ impl Wish {
             }
             other => other.clone(),
         };
-        Ok(Self::of(operation))
+        Ok(Self { skips_advice: self.skips_advice, ..Self::of(operation) })
     }
 }

@@ -119,6 +119,9 @@ impl<'a> Case<'a> {
     pub(super) fn review(&self) -> Result<Review, Box<Refusal>> {
         let review = self.assess().map_err(|error| self.refuse(error))?;
         let mut review = self.with_notes(review);
+        if self.wish.skips_advice {
+            return Ok(review.ranked());
+        }
         if self.wish.is_rebalance() && review.approved_plan().is_err() {
             review.repair = self.repair(&review);
         }

@@ -53,6 +53,22 @@ fn advice_that_makes_a_worst_loss_larger_names_it_as_a_risk() {
 }
 
 #[test]
+fn a_wish_without_advice_has_the_same_plan_and_findings() {
+    let mut saved = 0;
+    for_all_reviews(|scene, review| {
+        if scene.operation == Operation::Bootstrap {
+            return;
+        }
+        let plain = scene.setup().review(&scene.wish.clone().without_advice()).unwrap();
+        assert!(plain.advice.is_empty());
+        assert_eq!((&plain.plan, plain.verdict), (&review.plan, review.verdict));
+        assert_eq!(plain.drawbacks.iter().join("\n"), review.drawbacks.iter().join("\n"));
+        saved += review.advice.len();
+    });
+    figures::coverage("advice", saved);
+}
+
+#[test]
 fn a_remedy_for_a_bootstrap_has_a_risk_if_one_host_can_stop_bases() {
     let mut seen = 0;
     for_all_outcomes(|scene, outcome| {

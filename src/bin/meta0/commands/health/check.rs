@@ -125,6 +125,12 @@ impl CheckArgs {
         }
     }
 
+    /// Monitors print no hint, so no repair is planned for them.
+    fn wish(&self) -> Wish {
+        let has_hints = !self.format.is_for_monitor() || self.page.is_requested();
+        if has_hints { Wish::check() } else { Wish::check().without_advice() }
+    }
+
     fn counts(&self, finding: Finding) -> bool {
         self.fail_on.is_empty() || self.fail_on.contains(&finding)
     }
@@ -300,7 +306,7 @@ fn check(args: &mut CheckArgs) -> Result<Verdict, Failure> {
     }
     let topology = &setup.topology.drained(&selected(&setup.topology, setup.options.get_drain()));
     let review = &setup
-        .review(&Wish::check())
+        .review(&args.wish())
         .map_err(|refusal| Failure::refused(&refusal, &setup, &[], rule_args.limits()))?;
 
     // The check has left stray prefixes out, so they are a problem of their own.

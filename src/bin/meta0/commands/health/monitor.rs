@@ -44,6 +44,10 @@ impl MonitorFormat {
         if self == Self::Json { Format::Json } else { Format::Text }
     }
 
+    pub(crate) const fn is_for_monitor(self) -> bool {
+        matches!(self, Self::Nagios | Self::Prometheus)
+    }
+
     /// Hides the progress if cron or a monitor reads the output. Makes a plugin end in time, unless the
     /// user has stated the `timeout` of a request.
     pub(crate) fn prepare(self, is_cron: bool, timeout: &mut Option<Duration>) {
@@ -52,7 +56,7 @@ impl MonitorFormat {
             // Without this thread, each request still ends in time.
             _ = thread::Builder::new().spawn(end_plugin_in_time);
         }
-        if is_cron || matches!(self, Self::Nagios | Self::Prometheus) {
+        if is_cron || self.is_for_monitor() {
             hide_progress();
         }
     }

@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use crate::args::Cluster;
 use crate::args::{
-    InputArgs, PageArgs, ReportArgs, RuleArgs, at_least, name, order, require_level,
+    Format, InputArgs, PageArgs, ReportArgs, RuleArgs, at_least, name, order, require_level,
 };
 use crate::cluster::topology::{domain_level, restricted, with_changed};
 use crate::failure::Failure;
@@ -219,7 +219,7 @@ impl LoseArgs {
             if confirm.dead == DeadBases::Refuse { DeadBases::Recreate } else { confirm.dead };
         let mut setup = current.clone().with_answers(dead, confirm.missing);
         setup.topology = setup.topology.with_down(&services);
-        let mut repair = setup.review(&Wish::rebalance());
+        let mut repair = setup.review(&self.repair_wish());
         let mut report =
             self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
         match &mut repair {
@@ -246,6 +246,13 @@ impl LoseArgs {
                 report.publish(&json, self.report.format, &self.page)
             }
         }
+    }
+
+    /// The short text has no hints for the repair, so none are planned for it.
+    fn repair_wish(&self) -> Wish {
+        let has_hints =
+            self.report.all || self.report.format == Format::Json || self.page.is_requested();
+        if has_hints { Wish::rebalance() } else { Wish::rebalance().without_advice() }
     }
 
     /// The level of the one domain that fails: the level that the user has named, or else the
