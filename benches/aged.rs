@@ -1,4 +1,4 @@
-//! Ages clusters by series of rebalances, and counts what a loss does to them beside a bootstrap
+//! Ages clusters by series of rebalances, and counts what a loss does to them, compared with a bootstrap
 //! of the same services: `cargo bench --bench aged`. Nothing here depends on the machine.
 //!
 //! With `-- COUNT`, each figure is the mean of so many bootstraps with different seeds.

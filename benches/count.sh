@@ -78,7 +78,7 @@ row '1000x3, a site is drained; 30,000 moves' rebalance-drain-site-1000x3 $limit
 row '50x3, weights, caps and a held rack; 30,000 moves' $limited-held-complete-50x3 $limited-held-50x3
 row '500x9, weights and tight caps; 1 move for each base' $limited-thirds-complete-500x9 $limited-thirds-500x9
 row '500x9, weights and the default caps; 1 move for each base' $limited-default-complete-500x9 $limited-default-500x9
-row '8x3, the end of a series beside a held host; 8,000 moves' $limited-series-end-complete-8x3 $limited-series-end-8x3
+row '8x3, the end of a series with a held host; 8,000 moves' $limited-series-end-complete-8x3 $limited-series-end-8x3
 
 cat <<END
 

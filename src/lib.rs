@@ -173,7 +173,7 @@ pub mod parts {
 }
 
 pub mod prefixes {
-    //! The functions of OpenIO for prefixes, beside [`generate_prefixes`](crate::generate_prefixes).
+    //! The functions of OpenIO for prefixes, other than [`generate_prefixes`](crate::generate_prefixes).
 
     pub use crate::cluster::{
         PREFIXES, count_prefixes, generate_short_prefixes, prefix_siblings, prefix_to_base,

@@ -22,19 +22,19 @@ use meta0::{Digits, MissingLocation, Plan, Topology, read_services};
 use serde_json::{Value, json};
 
 /// Bytes: for each 16 replicas of the table, each service (those that join or
-/// are gone included), each change of the plan, and besides.
+/// are gone included), each change of the plan, and a constant.
 #[derive(Clone, Copy)]
 struct Limit {
     replicas_16: usize,
     service: usize,
     change: usize,
-    besides: usize,
+    constant: usize,
 }
 
 /// The number of cases that run at the same time.
 const THREADS: usize = 2;
 
-const NOTHING: Limit = Limit { replicas_16: 0, service: 0, change: 0, besides: 4 << 10 };
+const NOTHING: Limit = Limit { replicas_16: 0, service: 0, change: 0, constant: 4 << 10 };
 
 /// The limit of the operations whose names begin so; the first that fits.
 const LIMITS: [(&str, Limit); 29] = [
@@ -61,16 +61,16 @@ const LIMITS: [(&str, Limit); 29] = [
     ("apply-diff", Limit { service: 100, change: 40, ..NOTHING }),
     ("apply-partial", Limit { replicas_16: 16 * 4, service: 100, ..NOTHING }),
     ("apply-progress", Limit { replicas_16: 16 * 24, service: 200, ..NOTHING }),
-    ("plan-read", Limit { replicas_16: 16 * 18, service: 400, besides: 16 << 10, ..NOTHING }),
-    ("plan-write-streamed", Limit { service: 200, besides: 132 << 10, ..NOTHING }),
+    ("plan-read", Limit { replicas_16: 16 * 18, service: 400, constant: 16 << 10, ..NOTHING }),
+    ("plan-write-streamed", Limit { service: 200, constant: 132 << 10, ..NOTHING }),
     // The text grows while it is written, so a part of it exists twice.
     ("plan-write", Limit { replicas_16: 16 * 12, service: 200, ..NOTHING }),
-    ("plan-verify", Limit { replicas_16: 16 * 18, service: 800, besides: 512 << 10, ..NOTHING }),
+    ("plan-verify", Limit { replicas_16: 16 * 18, service: 800, constant: 512 << 10, ..NOTHING }),
     ("apply-capped-waves", Limit { service: 600, change: 128, ..NOTHING }),
     ("apply", Limit { service: 64, ..NOTHING }),
-    ("from-rows", Limit { replicas_16: 16 * 4, service: 100, besides: 580 << 10, ..NOTHING }),
-    ("read-json", Limit { replicas_16: 16 * 4, service: 100, besides: 516 << 10, ..NOTHING }),
-    ("write-json-streamed", Limit { service: 132, besides: 132 << 10, ..NOTHING }),
+    ("from-rows", Limit { replicas_16: 16 * 4, service: 100, constant: 580 << 10, ..NOTHING }),
+    ("read-json", Limit { replicas_16: 16 * 4, service: 100, constant: 516 << 10, ..NOTHING }),
+    ("write-json-streamed", Limit { service: 132, constant: 132 << 10, ..NOTHING }),
     ("write-json", Limit { service: 132, ..NOTHING }),
 ];
 
@@ -113,7 +113,7 @@ fn judge(case: Case, limit: Limit) {
         let allowed = limit.replicas_16 * replicas / 16
             + limit.service * services
             + limit.change * changes
-            + limit.besides;
+            + limit.constant;
         let left = usize::try_from(heap.bytes_current).unwrap_or(0);
         let beyond = usize::try_from(heap.bytes_max).map_or(usize::MAX, |peak| peak - left);
         assert!(beyond <= allowed, "{name}: {beyond} bytes beyond its output, {allowed} allowed");

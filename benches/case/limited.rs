@@ -1,4 +1,4 @@
-//! Limited plans with weights, named caps and holds, each beside its complete plan.
+//! Limited plans with weights, named caps and holds, each with its complete plan.
 
 use std::num::NonZeroU16;
 

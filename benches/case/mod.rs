@@ -23,7 +23,7 @@ use meta0::{BootstrapOptions, Digits, Level, MinDist, PrefixMapping, Rules};
 
 use crate::fixture;
 
-/// How large an input is, beside its 65,536 bases.
+/// How large an input is, apart from its 65,536 bases.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Size {
     pub(crate) services: usize,

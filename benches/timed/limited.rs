@@ -1,4 +1,4 @@
-//! Limited plans beside their complete plans, as bases and services multiply. Three sites get caps
+//! Limited plans and their complete plans, as bases and services multiply. Three sites get caps
 //! that the mapping ignores, and the limit ends among repairs that need room.
 
 use std::cell::LazyCell;

@@ -1,4 +1,4 @@
-//! Every operation, beside a copy of the table that it works on.
+//! Every operation, compared with a copy of the table that it works on.
 
 use std::cell::LazyCell;
 use std::hint::black_box;

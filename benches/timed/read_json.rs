@@ -1,4 +1,4 @@
-//! Reading the wire format, beside the same as rows in memory, a copy of its bytes
+//! Reading the wire format, compared with the same as rows in memory, a copy of its bytes
 //! and the plain route.
 
 use std::cell::LazyCell;

@@ -1,4 +1,4 @@
-//! Writing the wire format, beside a copy of its bytes and the plain route.
+//! Writing the wire format, compared with a copy of its bytes and the plain route.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;

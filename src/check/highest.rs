@@ -11,7 +11,7 @@ use crate::util::{Brief, Shown, debug_struct, plural};
 const EQUAL: u64 = 95;
 
 /// The highest load for a weight. The services with this load fill up first, so only more space
-/// beside them lowers it. [`CheckReport::highest_load`] finds it.
+/// next to them lowers it. [`CheckReport::highest_load`] finds it.
 ///
 /// # Examples
 ///

@@ -100,7 +100,7 @@ impl CheckOptions {
     ///
     /// # Examples
     ///
-    /// With a weight of 4 beside 3, `s1` has 12 replicas for a share of 14.8. That is within 20 %:
+    /// With a weight of 4 where the others have 3, `s1` has 12 replicas for a share of 14.8. That is within 20 %:
     ///
     /// ```
     #[doc = crate::util::example!(mapping)]

@@ -18,7 +18,7 @@ const LEVEL_BITS: u32 = 16;
 const STATE_BITS: u32 = 2;
 const STATE_MASK: u64 = (1 << STATE_BITS) - 1;
 
-/// The highest number of a volume within its host that fits beside the state.
+/// The highest number of a volume within its host that fits into one number with the state.
 const MAX_VOLUME: usize = (1 << (LEVEL_BITS - STATE_BITS)) - 1;
 
 /// The number of bits for each replica in a [`Shape`].

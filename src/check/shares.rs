@@ -42,7 +42,7 @@ impl Shares {
             return self;
         }
         let by_loads = held.shares(&self, rules, ShareKind::Held);
-        // A bootstrap beside a put lock is balanced by the loads alone.
+        // A bootstrap with a put lock is balanced by the loads alone.
         if applies(&by_loads) {
             return by_loads;
         }

@@ -65,7 +65,7 @@ pub struct Setup {
     /// [`Plan::with_namespace`](crate::Plan::with_namespace).
     pub namespace: Option<String>,
     pub(crate) run: Option<SeenRun>,
-    /// What the rules state besides the options: the digits, the values for the topology, and the drained and
+    /// What the rules state apart from the options: the digits, the values for the topology, and the drained and
     /// held names that are gone or give way to a drain.
     pub(crate) stated: RulesFile,
 }

@@ -266,7 +266,7 @@ fn stuck_groups(task: &Task<'_>, survey: &Survey<'_>) -> Vec<Stuck> {
     let groups = bases_by_reason.into_iter().map(|(reason, bases)| Stuck {
         freed: reason.unplaced + reason.room,
         room: reason.room,
-        beside: reason.staying.into_iter().map(str::to_owned).collect(),
+        staying: reason.staying.into_iter().map(str::to_owned).collect(),
         bases,
     });
     groups.collect()
@@ -282,14 +282,14 @@ pub struct Stuck {
     pub room: u16,
     /// The services that keep a replica of each of these bases, in ascending order. All other
     /// services are too close to them or in domains that they fill.
-    pub beside: Vec<String>,
+    pub staying: Vec<String>,
     /// The bases, in ascending order.
     pub bases: Vec<Base>,
 }
 
 impl fmt::Debug for Stuck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        debug_struct! { f, self => Stuck { freed, room, beside, bases: Brief(bases) } }
+        debug_struct! { f, self => Stuck { freed, room, staying, bases: Brief(bases) } }
     }
 }
 
@@ -319,7 +319,7 @@ impl fmt::Debug for Stuck {
 /// let refused = mapping.decommission(&topology, ["a"], &options).unwrap_err();
 /// let DecommissionError::NowhereToGo { stuck } = &refused else { return Err(refused.into()) };
 /// assert_eq!((stuck[0].freed, stuck[0].room, &stuck[0].bases[..]), (1, 0, &[base][..]));
-/// assert_eq!(stuck[0].beside, ["b"]);
+/// assert_eq!(stuck[0].staying, ["b"]);
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Clone, PartialEq, Eq, Error)]
@@ -468,16 +468,16 @@ fn write_stuck(groups: &[Stuck], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     Ok(())
 }
 
-/// Writes a group such as `; 2 (0A00, 0B00): 1 to move, room for 0 beside b`.
+/// Writes a group such as `; 2 (0A00, 0B00): 1 to move, room for 0, since the base stays on b`.
 fn write_group(group: &Stuck, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let Stuck { freed, room, beside, bases } = group;
+    let Stuck { freed, room, staying, bases } = group;
     let prefixes: Vec<_> =
         bases.iter().take(MAX_SHOWN).map(|base| base.first_prefix().to_string()).collect();
     let ellipsis = if bases.len() > MAX_SHOWN { ", …" } else { "" };
     write!(f, "; {} ({}{ellipsis}): ", bases.len(), prefixes.join(", "))?;
     write!(f, "{freed} to move, room for {room}")?;
-    if !beside.is_empty() {
-        write!(f, " beside {}", Shown(&beside.join(", ")))?;
+    if !staying.is_empty() {
+        write!(f, ", since the base stays on {}", Shown(&staying.join(", ")))?;
     }
     Ok(())
 }

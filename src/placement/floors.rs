@@ -16,7 +16,7 @@
 //! # Bases that aren't complete
 //!
 //! The replicas that a base lacks for a floor are *reserved*: they count in this domain, and in all around
-//! it, as if the base had them. A new replica takes a reserved place, or else needs room beside all of
+//! it, as if the base had them. A new replica takes a reserved place, or else needs room despite all of
 //! them. So a set of services is allowed exactly if a valid base can contain it. These sets form a matroid,
 //! since they are the sets that one flow can reach, in which each floor is a further source. So a greedy
 //! choice still finds the cheapest set, and shortest paths still find the fewest moves.

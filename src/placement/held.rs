@@ -1,4 +1,4 @@
-//! The shares beside held services. Their loads can't change, so the other services share the rest.
+//! The shares if services are held. Their loads can't change, so the other services share the rest.
 //!
 //! A held service that is fuller or emptier than its plain share shifts load between domains. This
 //! can give a site two replicas of some bases, which stay there when the hold ends. So the even caps

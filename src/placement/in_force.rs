@@ -80,7 +80,7 @@ impl Rules {
 }
 
 impl RulesInForce {
-    /// The rules in force beside services that get no replicas.
+    /// The rules in force if some services get no replicas.
     pub(crate) fn new(rules: Rules, topology: &Topology, digits: Digits, fixed: &Fixed) -> Self {
         let (rules, bare_caps) = default_caps(rules, topology, digits, fixed);
         Self::stated(rules).with_bare_caps(bare_caps)

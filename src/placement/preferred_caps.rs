@@ -1,7 +1,7 @@
 //! Preferred caps: as few replicas exceed them as the room allows.
 //!
 //! Two kinds of caps are preferred: those of the [bare cluster](super::RulesInForce::bare_cap), and
-//! beside holds the [even caps](super::held) of the cluster without the holds.
+//! with holds the [even caps](super::held) of the cluster without the holds.
 //!
 //! # The method
 //!

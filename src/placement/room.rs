@@ -55,7 +55,7 @@ impl Room {
         Self::with_holds(topology, rules, bases, Default::default())
     }
 
-    /// The room that is left beside the `held` replicas of each domain. Their services must be
+    /// The room that is left after the `held` replicas of each domain. Their services must be
     /// unavailable.
     pub(crate) fn with_holds(
         topology: &Topology,

@@ -120,7 +120,7 @@ impl Plan {
     ///
     /// To undo a partly completed plan, use [`Plan::undo_on`].
     ///
-    /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. Besides the
+    /// The inverse has no [goal](Plan::goal) and no proof. Takes `O(changes + names)`. In addition to the
     /// new plan, allocates at most 8 bytes per change, 64 per service, and 4 KiB.
     ///
     /// # Examples

@@ -86,7 +86,7 @@ impl LoadNodes {
         for (place, &service) in topology.by_location().iter().enumerate() {
             let spec = self.spec(shares.service_band(service), place..place + 1, SERVICE_WEIGHT);
             let max_load = topology.at(service).limit(u64::MAX);
-            let limit = left_beside(max_load, self.fixed[place]);
+            let limit = left_after(max_load, self.fixed[place]);
             nodes.push(self.add(NodeSpec { limit, ..spec }, &[]));
         }
         nodes
@@ -97,8 +97,8 @@ impl LoadNodes {
     fn spec(&self, band: Band, places: Range<usize>, weight: i64) -> NodeSpec {
         // The flow carries only movable replicas, so fixed replicas lower the band.
         let fixed = self.fixed[places].iter().sum();
-        let low = left_beside(band.floor, fixed);
-        let high = left_beside(band.ceil, fixed);
+        let low = left_after(band.floor, fixed);
+        let high = left_after(band.ceil, fixed);
         NodeSpec { low, high, weight, ..NodeSpec::ROOT }
     }
 
@@ -201,8 +201,8 @@ fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, children: &mut
     }
 }
 
-/// The part of a load that is left for movable replicas beside the fixed ones.
-fn left_beside(load: u64, fixed: u64) -> i64 {
+/// The part of a load that is left for movable replicas after the fixed ones.
+fn left_after(load: u64, fixed: u64) -> i64 {
     // With a tolerance, a band may end above any possible load.
     i64::try_from(load.saturating_sub(fixed)).unwrap_or(i64::MAX)
 }

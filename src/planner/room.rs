@@ -360,7 +360,7 @@ impl Waiver {
         }
     }
 
-    /// Whether the base may have a replica at `place` beside those at `others`.
+    /// Whether the base may have a replica at `place` together with those at `others`.
     pub(crate) fn allows(
         &self,
         others: &(impl Iterator<Item = Place> + Clone),

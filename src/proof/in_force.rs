@@ -58,7 +58,7 @@ impl Goal {
                 let drained = Names::new(topology, self.drained_names());
                 let leaving = Names::new(topology, services);
                 let fixed =
-                    fixed_beside((mapping, places), topology, [&drained, &leaving], options);
+                    fixed_replicas((mapping, places), topology, [&drained, &leaving], options);
                 RulesInForce::new(options.rules, topology, mapping.digits(), &fixed)
             }
         }
@@ -89,7 +89,7 @@ impl<'a> Names<'a> {
 
 /// The replicas that a decommission leaves on services which get none. Those of drained services
 /// don't count, since they will need room on the others.
-fn fixed_beside(
+fn fixed_replicas(
     (mapping, places): (&PrefixMapping, &[Place]),
     topology: &Topology,
     [Names(drained), Names(leaving)]: [&Names<'_>; 2],

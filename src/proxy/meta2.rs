@@ -105,7 +105,7 @@ impl Meta2Request {
         Self::new(Route::get("conscience/list", Form::AnyServices), &query, None)
     }
 
-    /// Makes the load balancer choose a service beside those that are `known`.
+    /// Makes the load balancer choose a service other than those that are `known`.
     pub(crate) fn poll<'a>(
         namespace: &str,
         known: impl IntoIterator<Item = &'a String>,

@@ -54,7 +54,7 @@ pub struct Drawback {
     pub(super) is_unchanged: bool,
 }
 
-/// How much a [`Drawback`] matters beside the others of its review. The most relevant sorts first.
+/// How much a [`Drawback`] matters compared with the others of its review. The most relevant sorts first.
 /// Serializes in lower case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]

@@ -164,7 +164,7 @@ impl Review {
     /// The plan for a controller that runs again and again: the [approved](Self::approved_plan) one,
     /// or one that only leaves work for later. It is empty on a night with nothing to do.
     ///
-    /// A limited plan leaves work, and so does a decommission after which the loads are uneven. Beside a
+    /// A limited plan leaves work, and so does a decommission after which the loads are uneven. With a
     /// hold or a put lock, even an empty plan does.
     ///
     /// If an [objection](Self::objection) blocks a rebalance while replicas are down, the step is the

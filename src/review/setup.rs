@@ -151,7 +151,7 @@ impl Setup {
         self.with_case(wish, |case| {
             let emptied = [case.wish.emptied(), &case.options.drain].concat();
             let location_warnings =
-                &Drawback::of_locations_beside(case.mapping, &case.topology, &emptied);
+                &Drawback::of_locations_with(case.mapping, &case.topology, &emptied);
             Case { location_warnings, ..case.clone() }.review()
         })
     }

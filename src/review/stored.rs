@@ -34,7 +34,7 @@ impl Plan {
             // A check looks for no better plan.
             wish: Wish::check(),
             needs_unlocking: false,
-            location_warnings: &Drawback::of_locations_beside(&mapping, topology, &drained),
+            location_warnings: &Drawback::of_locations_with(&mapping, topology, &drained),
         };
         let feasible = case.with_obstacles(self.clone(), Vec::new());
         let review = case.judge(feasible).ranked();

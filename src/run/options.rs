@@ -74,7 +74,7 @@ impl RunOptions {
         Self { proxy_addresses: Some(addresses), ..self }
     }
 
-    /// The maximum number of requests at the same time, besides one link, and four requests for each
+    /// The maximum number of requests at the same time, not counting one link, and four requests for each
     /// service that hangs. The default is 8, and 0 counts as 1.
     #[must_use]
     pub fn jobs(self, jobs: usize) -> Self {
@@ -181,7 +181,7 @@ impl RunOptions {
         Self { sites: Some(topology), ..self }
     }
 
-    /// Leaves this mark in the namespace while a plan runs, and refuses to begin beside the mark of
+    /// Leaves this mark in the namespace while a plan runs, and refuses to begin while it finds the mark of
     /// another run. A mark of the [same plan](RunMark::is_same_plan) counts as an interrupted run, so
     /// lock the plan on its machine.
     #[must_use]

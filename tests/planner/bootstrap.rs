@@ -59,7 +59,7 @@ proptest! {
     }
 
     #[test]
-    fn an_ordinary_cluster_gets_a_sound_mapping_beside_any_put_lock(
+    fn an_ordinary_cluster_gets_a_sound_mapping_despite_any_put_lock(
         seed in any::<u64>(),
         digits in few_digits(),
         has_lock in prop::bool::weighted(0.3),

@@ -77,13 +77,13 @@ impl<'a> Request<'a> {
             &self.services,
             self.bases,
         );
-        let caps = Caps::beside(topology, before.digits(), rules, drained.clone(), &kept);
+        let caps = Caps::keeping(topology, before.digits(), rules, drained.clone(), &kept);
         for base in before.digits().bases() {
             self.judge_base(base, &before, &after, &caps);
         }
 
         let remaining = domains::drained(topology, drained);
-        let distance = judge::distance_beside(&after, &remaining, rules, tolerance, &kept);
+        let distance = judge::distance_keeping(&after, &remaining, rules, tolerance, &kept);
         DecommissionCost { moves: plan.moves() as u64, service_distance: distance.services }
     }
 

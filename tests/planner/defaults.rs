@@ -138,7 +138,7 @@ fn a_rebalance_after_a_bootstrap_or_a_rebalance_moves_nothing() {
 }
 
 #[test]
-fn a_plan_has_the_best_caps_that_fit_beside_its_drains_and_holds() {
+fn a_plan_has_the_best_caps_that_fit_with_its_drains_and_holds() {
     let mut loosened = 0;
     for_all_core(4_000, satisfiable(Size::SMALL), |instance, seed| {
         let instance = instance.with_default_rules(seed);

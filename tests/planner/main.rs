@@ -1,4 +1,4 @@
-//! Properties of the planner. Start with the four operations, in the files beside this one.
+//! Properties of the planner. Start with the four operations, in the files of this folder.
 //! `instance/` draws their random clusters, and `judges/` judges their results.
 
 mod bootstrap;

@@ -70,7 +70,7 @@ fn moves_are_as_few_as_the_oracles() {
 }
 
 #[test]
-fn loads_and_moves_beside_put_locks_are_as_good_as_the_oracles() {
+fn loads_and_moves_with_put_locks_are_as_good_as_the_oracles() {
     let has_plan = |instance: &Instance, _| {
         let Instance { topology, mapping, rules, .. } = instance.clone().with_put_locked();
         topology != instance.topology && mapping.rebalance(&topology, &rebalancing(rules)).is_ok()

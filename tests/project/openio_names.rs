@@ -1,4 +1,4 @@
-//! The page that lists the names of `oio.directory` beside ours.
+//! The page that lists the names of `oio.directory` with ours.
 
 use std::fs;
 use std::path::Path;

@@ -265,7 +265,7 @@ impl Service {
         self
     }
 
-    /// Sets the weight: how much the service holds beside others. Defaults to 1.
+    /// Sets the weight: how much the service holds, compared with others. Defaults to 1.
     ///
     /// Within a domain of the rules' [level](crate::Rules::level), loads are proportional to
     /// weights, as far as the rules allow ([`Shares`](crate::reports::Shares)). Only proportions count: 7

@@ -8,7 +8,7 @@ use crate::util::{Shown, first_few};
 /// The words of a name that say what a size is, and which mean the same.
 const SIZE_WORDS: [&str; 2] = ["size", "capacity"];
 
-/// The words beside them that change nothing. Used and free space have others.
+/// The other words in a name that change nothing. Used and free space have others.
 const FILLERS: [&str; 5] = ["total", "disk", "drive", "volume", "storage"];
 
 /// A key that is named like a size.

@@ -11,7 +11,7 @@ impl Topology {
     ///
     /// Returns `None` unless every location is a bare host name: it has one part, and the same
     /// services as the host in their addresses. Planned services don't count for this. They come
-    /// last, at their [locations beside the others](Topology::planned_on_hosts).
+    /// last, at their [locations among the others](Topology::planned_on_hosts).
     ///
     /// # Examples
     ///

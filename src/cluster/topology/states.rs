@@ -1,4 +1,4 @@
-//! What is known of a list besides its services: their states in a newer list, and its gaps.
+//! What is known of a list apart from its services: their states in a newer list, and its gaps.
 
 use std::sync::Arc;
 

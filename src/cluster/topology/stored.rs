@@ -24,7 +24,7 @@ struct FirstEntry<'a> {
     topology: RulesEntry,
 }
 
-/// What a topology has besides its services.
+/// What a topology has apart from its services.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, tag = "type", rename = "rules")]
 struct RulesEntry {

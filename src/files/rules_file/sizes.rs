@@ -110,7 +110,7 @@ impl RulesFile {
     }
 
     /// The cluster with the stored sizes, unless it has weights that are no sizes, and no blank one. Its own sizes are
-    /// newer, so they stay. Beside any sizes, a service without one is marked.
+    /// newer, so they stay. If there are any sizes, a service without one is marked.
     pub(super) fn with_stored_sizes(&self, cluster: &Topology) -> Result<Topology, InputError> {
         if self.size.is_empty() {
             self.require_listed_sizes(cluster)?;

@@ -102,7 +102,7 @@ pub(super) fn number_in(weight: Size, unit: Option<Unit>) -> Option<DecimalWeigh
     if weight.unit.is_some() { weight.in_unit(unit) } else { Some(weight.number) }
 }
 
-/// Like [`number_in`], but rejects a weight that doesn't fit beside the others.
+/// Like [`number_in`], but rejects a weight that is out of proportion to the others.
 fn checked_number(
     name: &str,
     weight: Size,

@@ -47,7 +47,7 @@
 //! # Complexity
 //!
 //! `O(B * R + m * services)` time. Since `m` is at most the mean load, this is linear in the size
-//! of the table. The heap holds the table, and `O(services + B * R / m)` beside it.
+//! of the table. The heap holds the table, and `O(services + B * R / m)` more.
 //!
 //! A single order, shifted by one for each base, would be balanced too. But a service would then
 //! share its bases with as few as four partners.

@@ -21,7 +21,7 @@ struct Receiver<'a> {
     address: &'a str,
     /// The name of the old service that it replaces.
     replaces: &'a str,
-    /// The number of bases that it can still take, beside those that have their room reserved.
+    /// The number of bases that it can still take, in addition to those that have their room reserved.
     room: u64,
 }
 
@@ -96,7 +96,7 @@ impl<'a> Receiver<'a> {
     }
 }
 
-/// The number of bases that a service can take beside those that it has in `reserved`.
+/// The number of bases that a service can take in addition to those that it has in `reserved`.
 fn unreserved_room(service: &Service, reserved: &PrefixMapping) -> u64 {
     let Some(max_load) = service.max_load() else { return u64::MAX };
     let reserved_load = reserved.managed_bases(service.address()).count();

@@ -251,7 +251,7 @@ impl ReplacePlanner<'_> {
         // A decommission without any exchange shows which replicas need the new services.
         let mut after = self.decommission_old(task, &task.mapping)?;
         let mut exchanged_replicas = 0;
-        // Each exchange beside these replicas can free more room. So it is repeated as long as it
+        // An exchange that spares these replicas can free more room. So it is repeated as long as it
         // moves more replicas than before.
         loop {
             let exchange = self.exchange(task, &after);

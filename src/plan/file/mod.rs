@@ -124,7 +124,7 @@ impl Plan {
     /// rejected. [`PrefixMapping::apply`](crate::PrefixMapping::apply) finds out whether the plan
     /// fits a mapping, and [`Plan::verify`] whether it reaches its goal.
     ///
-    /// Takes linear time in the length of the text. Besides the plan, it allocates a few words for
+    /// Takes linear time in the length of the text. In addition to the plan, it allocates a few words for
     /// each name.
     ///
     /// # Errors

@@ -76,7 +76,7 @@ struct Group {
 
 /// Services sorted by key, then by location.
 ///
-/// Path-compressed jumps skip removed services, so a search over all takes `O(n * log*(n))` beside
+/// Path-compressed jumps skip removed services, so a search over all takes `O(n * log*(n))` in addition to
 /// the services that it finds. Within a key, a full domain is a run of services. Skipping it takes
 /// a time logarithmic in its length.
 #[derive(Debug, Default)]

@@ -129,14 +129,14 @@ impl Task<'_> {
             let up = wants.iter().filter(|&&other| self.caps.is_up(other)).count();
             let is_needed_up = up < least_up && self.caps.is_up(id);
             let is_needed = wants.len() < least || is_needed_up;
-            if is_needed && self.fits_beside(bases, base, wants, id) {
+            if is_needed && self.fits_with(bases, base, wants, id) {
                 wants.push(id);
             }
         }
     }
 
     /// Whether a base with replicas on `others` may also have one on the service `id`.
-    fn fits_beside(
+    fn fits_with(
         &self,
         bases: &Bases<'_>,
         base: usize,
@@ -149,6 +149,6 @@ impl Task<'_> {
             return true;
         }
         let places = others.iter().map(|&other| self.ids.place(other));
-        bases.allows_beside(base, &places.filter(|place| place.is_some()), place, &self.caps)
+        bases.allows_with(base, &places.filter(|place| place.is_some()), place, &self.caps)
     }
 }

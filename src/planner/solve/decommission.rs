@@ -17,7 +17,7 @@ impl Task<'_> {
     pub(crate) fn solve_decommission(&self, survey: Survey<'_>) -> Solution {
         let fixed = survey.fixed_loads.clone();
         let solution = self.solve(survey);
-        // Beside a limit, the bands of domains keep bases within the bare caps.
+        // Under a limit, the bands of domains keep bases within the bare caps.
         if self.bounds.rules.is_loosened() {
             return solution;
         }

@@ -26,7 +26,7 @@
 //! 1. The base places as many replicas as there is room for on services that may receive some, up
 //!    to the number that it lacks.
 //! 2. If these are too few, some leaving replicas *stay*, but no more than necessary. They need
-//!    room beside the others. It doesn't matter which services the others are on, since all largest
+//!    room together with the others. It doesn't matter which services the others are on, since all largest
 //!    sets span the same services.
 //!
 //! All sets of rules are tried, and the one whose result breaks the fewest rules is used. Ties go

@@ -242,7 +242,7 @@ mod tests {
         allowed: u16,
     }
 
-    /// The number of services that may receive a replica of a base beside `held`.
+    /// The number of services that may receive a replica of a base that is on `held`.
     fn room(caps: &Caps, held: &[Place]) -> usize {
         let mut all = held.to_vec();
         for place in caps.open() {

@@ -238,7 +238,7 @@ impl Terms<'_> {
     }
 
     /// The sum of the minimum terms of all nodes, if a replica outside a band costs the weight of
-    /// its node. Each node can have up to `placed` replicas beside the fixed ones, unless they
+    /// its node. Each node can have up to `placed` replicas in addition to the fixed ones, unless they
     /// would exceed its maximum load.
     fn node_terms_with_penalty(
         &self,
@@ -291,7 +291,7 @@ impl PrefixSums {
     }
 }
 
-/// The minimum of `weight * miss + slope * placed`, for 0 to `max_placed` replicas beside `fixed`
+/// The minimum of `weight * miss + slope * placed`, for 0 to `max_placed` replicas added to `fixed`
 /// ones.
 pub(super) fn min_node_term(
     band: Band,

@@ -17,7 +17,7 @@
 //!
 //! Fixed replicas count in `n`. They don't change this argument, even if they break caps:
 //!
-//! - The sets that are possible beside `k` fixed replicas form a laminar matroid too. A cap of `c`
+//! - The sets that are possible with `k` fixed replicas form a laminar matroid too. A cap of `c`
 //!   around `f` fixed replicas becomes `c - f`, or 0.
 //! - This matroid is a contraction. To see this, add a dummy for each fixed replica, in the finest
 //!   domain around it that is not yet full of dummies. Add none if all are full. Contracting the
@@ -32,7 +32,7 @@
 //! The *minimum cost* is the cost of the cheapest offer. Suppose that an empty base can take `n`
 //! offers at this cost. Then any base first takes its own services that cost no more, and fills up
 //! at the minimum cost. The reason is that a smaller independent set can always be extended from a
-//! larger one. By the argument above, this is also true beside fixed replicas.
+//! larger one. By the argument above, this is also true with fixed replicas.
 //!
 //! # Floors
 //!
@@ -155,7 +155,7 @@ impl<'a> Greedy<'a> {
         Some(MinTerm { cost, placed: to_place })
     }
 
-    /// The minimum term of a base that places as many replicas beside its fixed ones as the rules
+    /// The minimum term of a base that places as many replicas in addition to its fixed ones as the rules
     /// allow, but at most `to_place`.
     pub(super) fn min_term(&mut self, own: &[Place], fixed: &[Place], to_place: usize) -> MinTerm {
         let min_cost = self.min_cost();
@@ -276,7 +276,7 @@ impl Caps {
         self.tiers[0].last().map_or(0, |last| usize::from(last.domain) + 1)
     }
 
-    /// Whether any cap binds beside those of exclusive domains.
+    /// Whether any cap binds other than those of exclusive domains.
     pub(super) fn has_wider(&self) -> bool {
         self.tiers.len() > 1
     }

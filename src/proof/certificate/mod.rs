@@ -34,7 +34,7 @@
 //! same result faster ([`savings`]). The goal decides which replicas a base places:
 //!
 //! - A rebalance moves replicas that are not held. Each base places as many replicas as it lacks
-//!   beside the held ones. If these leave it no room, [`waiver`] finds its result.
+//!   in addition to the held ones. If these leave it no room, [`waiver`] finds its result.
 //! - A decommission moves the replicas that leave. Each base places as many as leave it, but at
 //!   most as many as it then lacks.
 

@@ -491,7 +491,7 @@ impl Counts {
         least_up(self.all, self.up, self.fixed - self.fixed_up, replicas)
     }
 
-    /// The number of replicas that the base lacks beside its fixed ones. If fixed ones are down, it
+    /// The number of replicas that the base lacks, counting its fixed ones. If fixed ones are down, it
     /// may need more, so that enough replicas are up.
     pub(super) fn lacking(self, replicas: usize) -> usize {
         let lacking_up = self.least_up(replicas).saturating_sub(self.fixed_up);

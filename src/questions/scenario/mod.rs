@@ -183,7 +183,7 @@ impl Scenario {
         }
         if !plans.is_empty() {
             // To drain a service that an earlier round has added is no slip.
-            drawbacks.extend(Drawback::of_locations_beside(&self.mapping, &next.topology, &[]));
+            drawbacks.extend(Drawback::of_locations_with(&self.mapping, &next.topology, &[]));
         }
         drawbacks.sort_by_key(Drawback::rank);
 

@@ -123,7 +123,7 @@ fn larger_miss(loads: &str, old_miss: u64, new_miss: u64) -> Option<String> {
 }
 
 impl UsableSpace {
-    /// The words for this room beside another: `room for 8 TB of data instead of 12`. `None` if the
+    /// The words for this room compared with another: `room for 8 TB of data instead of 12`. `None` if the
     /// rounded figures are the same.
     pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
         let other_room = figure(other.room);

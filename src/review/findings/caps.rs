@@ -102,7 +102,7 @@ impl Case<'_> {
         })
     }
 
-    /// States the default caps of sites and racks. `None` beside a limit, where no stated cap means the same.
+    /// States the default caps of sites and racks. `None` under a limit, where no stated cap means the same.
     fn acceptance(&self, in_force: RulesInForce) -> Option<Proposal> {
         if in_force.bare().is_some() {
             return None;

@@ -40,7 +40,7 @@ impl Drawback {
         slips(topology, drained, &|_| false)
     }
 
-    /// The same beside a mapping. A site that holds bases gets only a note if its name looks misspelled.
+    /// The same with a mapping. A site that holds bases gets only a note if its name looks misspelled.
     ///
     /// # Examples
     ///
@@ -53,11 +53,11 @@ impl Drawback {
     /// assert!(Drawback::of_locations(&cluster, &[])[0].is_warning);
     ///
     /// let mapping = PrefixMapping::bootstrap(&cluster, Digits::try_from(1)?, &BootstrapOptions::default())?;
-    /// assert!(!Drawback::of_locations_beside(&mapping, &cluster, &[])[0].is_warning);
+    /// assert!(!Drawback::of_locations_with(&mapping, &cluster, &[])[0].is_warning);
     /// # Ok::<(), meta0::AnyError>(())
     /// ```
     #[must_use]
-    pub fn of_locations_beside(
+    pub fn of_locations_with(
         mapping: &PrefixMapping,
         topology: &Topology,
         drained: &[String],

@@ -14,7 +14,7 @@ impl Case<'_> {
     /// The note that the result has problems, with a rebalance that may repair them.
     pub(super) fn unfinished(&self, review: &Review) -> Option<Drawback> {
         if review.is_clean() {
-            // The loads are even beside the held services, but these don't have their own shares.
+            // The loads are even among the free services, but the held ones don't have their own shares.
             let moves = plural(least_moves(&review.plan.shortfall()?.report), "move");
             let text = format!("the hold leaves at least {moves} for later");
             return Some(Drawback::new(Concern::Unfinished, text));

@@ -89,7 +89,7 @@ impl Decline {
 }
 
 impl Exposure {
-    /// The worst loss of one named domain of a level, beside its effect in an earlier state. `None`
+    /// The worst loss of one named domain of a level, with its effect in an earlier state. `None`
     /// if no loss harms a base, or if one domain has all replicas.
     pub(crate) fn worst_loss(&self, before: &Self, level: Level, harm: Harm) -> Option<WorstLoss> {
         let pair = Pair { level, before: before.at(level), after: self.at(level) };
@@ -144,7 +144,7 @@ impl Exposure {
             let tolerates_more = |end: &&Self| {
                 end.at(level).damaged.by(HARM) == 0 && end.tolerated(level) > self.tolerated(level)
             };
-            // Beside a missing base, no loss is harmless, not even that of an empty domain.
+            // If a base is missing, no loss is harmless, not even that of an empty domain.
             let is_comparable = |end: &&Self| {
                 end.at(level).domains.iter().any(|domain| domain.damaged.by(HARM) == 0)
             };

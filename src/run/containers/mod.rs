@@ -37,7 +37,7 @@ pub use operation::Operation;
 ///
 /// Of its [`RunOptions`], the proxies, `jobs`, `patience`, `remove_kept` and `clients_stopped` count,
 /// and `back` and `settle` are errors. The run works on at most `batch` or `jobs` containers at a time.
-/// Beside these containers, it holds a page of each index. The guide (`guide::containers`) has a
+/// In addition to these containers, it holds a page of each index. The guide (`guide::containers`) has a
 /// complete program.
 ///
 /// # Examples

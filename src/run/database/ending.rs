@@ -118,7 +118,7 @@ fn may_forget_receiver(
 ) -> Check<bool> {
     let View { facts, goal, row } = *view;
     let Some(receiver) = &lead.content.receiver else { return Ok(false) };
-    // A repair can run beside a move, and must not delete the name of that move's receiver.
+    // A repair can run during a move, and must not delete the name of that move's receiver.
     if goal.kind == Kind::Repair {
         return Ok(false);
     }

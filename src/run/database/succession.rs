@@ -144,7 +144,7 @@ fn for_receiver(
     if facts.is_given_up(&heir, goal.course.last()) {
         return Ok(None);
     }
-    // Beside a single replica, a receiver can't have got another file.
+    // With a single replica, a receiver can't have got another file.
     if row.len() <= 2 {
         return Ok(None);
     }

@@ -530,7 +530,7 @@ fn the_locations_have_no_racks() {
     }
 }
 
-/// Beside held services, a rebalance repairs no more than the decommission did.
+/// With held services, a rebalance repairs no more than the decommission did.
 #[test]
 fn no_hint_promises_what_a_held_service_prevents() {
     let services = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";

@@ -161,7 +161,7 @@ fn the_last_live_copies_are_not_forgotten() {
 
 /// What is held keeps its problems, and no hint or curve says otherwise.
 #[test]
-fn beside_a_held_service_no_report_promises_more() {
+fn with_a_held_service_no_report_promises_more() {
     let cluster = topology(
         "a:1=s1.r.h1.v b:1=s1.r.h2.v c:1=s2.r.h3.v d:1=s2.r.h4.v e:1=s3.r.h5.v f:1=s3.r.h6.v",
     );

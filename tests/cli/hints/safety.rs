@@ -108,7 +108,7 @@ fn each_piece_of_advice_names_its_drawback() {
 
 /// With five replicas, the smaller site stops bases for the first time, but the larger one stops more.
 #[test]
-fn the_worst_loss_is_named_beside_a_new_one() {
+fn the_worst_loss_is_named_together_with_a_new_one() {
     let services = "a=x.r.h1.v b=x.r.h2.v c=x.r.h3.v d=x.r.h4.v e=y.r.h5.v f=y.r.h6.v g=y.r.h7.v";
     let cluster = Cluster::new(services, "--at-most y=1");
     let report = cluster.run("rebalance --replicas 5 --at-most y=auto");

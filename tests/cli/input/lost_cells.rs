@@ -140,7 +140,7 @@ fn a_row_with_another_separator_between_stray_quotes_is_a_warning() {
 }
 
 #[test]
-fn beside_a_skipped_row_any_missing_service_is_a_mistake() {
+fn with_a_skipped_row_any_missing_service_is_a_mistake() {
     let (folder, path) = folder_with("s", &with_header(HEADER));
     answer(meta0("bootstrap --services s --digits 1 -o m").current_dir(&folder), 0);
     let rebalance = |list: &str, options: &str| {

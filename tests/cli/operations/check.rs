@@ -88,7 +88,7 @@ fn the_hint_for_a_hold_keeps_a_stored_hold_that_does_no_harm() {
 
     run("rules --rules rules.json --hold d:1 -o rules.json", 0);
     let report = run(&check, 1);
-    // No plan beside the remaining hold was tried, so the hint can't promise its moves.
+    // No plan with the remaining hold was tried, so the hint can't promise its moves.
     let hint = report.lines().find(|line| line.contains("--remove")).unwrap();
     assert!(!hint.contains(" moves"), "{hint}");
     let command = report.split('`').nth(1).unwrap();

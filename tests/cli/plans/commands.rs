@@ -348,7 +348,7 @@ fn one_file_has_one_use() {
     assert_eq!(names_in(folder.path()), ["foreign.json", "new.json", "old.json", "plan.json"]);
 }
 
-/// What a program wants of each command, beside the files that it writes.
+/// What a program wants of each command, apart from the files that it writes.
 #[test]
 fn programs_are_told_what_was_made() {
     let folder = folder_with_rebalance();

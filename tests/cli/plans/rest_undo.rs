@@ -100,7 +100,7 @@ fn the_highest_number_of_an_interrupted_wave_does_not_overflow() {
     assert!(report.contains(&format!("interrupted in wave {}", usize::MAX)), "{report}");
 }
 
-/// The base is still on the drained service when somebody else moves its other replica beside the
+/// The base is still on the drained service when somebody else moves its other replica near the
 /// service that the plan gives it.
 #[test]
 fn a_rest_breaks_no_rule_that_a_drained_base_keeps() {
@@ -109,8 +109,8 @@ fn a_rest_breaks_no_rule_that_a_drained_base_keeps() {
     let planned: Value =
         serde_json::from_str(&fs::read_to_string(folder.path().join("new.json")).unwrap()).unwrap();
     let to_c = planned["0000"].as_array().unwrap().contains(&json!("c:1"));
-    let beside = if to_c { "a:1 d:1" } else { "a:1 c:1" };
-    write_mapping(&folder, "now.json", &["a:1", "b:1"], &format!("0: {beside}"));
+    let near = if to_c { "a:1 d:1" } else { "a:1 c:1" };
+    write_mapping(&folder, "now.json", &["a:1", "b:1"], &format!("0: {near}"));
     let rest = run(&folder, "plan rest p.json --mapping now.json --services s.json -o rest.json");
     assert_eq!(rest["moves"], 15);
     assert_eq!(rest["foreign"], json!(["0000"]));

@@ -130,7 +130,7 @@ fn a_rules_file_keeps_the_unit_of_a_size() {
 }
 
 #[test]
-fn a_stored_weight_in_tb_beside_a_list_in_gb_gets_a_warning() {
+fn a_stored_weight_in_tb_for_a_list_in_gb_gets_a_warning() {
     let list = "address,host,size\na:1,a,960\nb:1,b,960\nc:1,c,960\nd:1,d,960\n";
     let (folder, _) = folder_with("s", list);
     let store = "rules --digits 2 --level cluster --weight-from size --weight a=4 -o r";

@@ -52,7 +52,7 @@ fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
 }
 
 #[test]
-fn a_hint_has_its_price_in_room_beside_its_risk() {
+fn a_hint_has_its_price_in_room_and_its_risk() {
     let list = hosts("site", &[4, 4, 2]);
     let fewer_replicas = |sizes: &str| {
         let rules = format!("--replicas 5 --at-most site=2,rack=2 {sizes}");

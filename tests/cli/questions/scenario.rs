@@ -238,7 +238,7 @@ fn new_addresses_take_over_without_a_copy() {
 
 /// A held service keeps more than its share, which a put-locked one doesn't have.
 #[test]
-fn growth_beside_a_held_service_is_partly_done() {
+fn growth_with_a_held_service_is_partly_done() {
     let (folder, path) = folder_with("m.json", &short_json(&circle(1, "a b", 1)));
     let cluster = topology("a:1=h1.v!locked b:1=h2.v");
     fs::write(path.with_file_name("s.json"), json!(cluster.services()).to_string()).unwrap();

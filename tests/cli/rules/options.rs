@@ -15,7 +15,7 @@ use crate::program::{circle, folder_with, list, meta0, shorten};
 const CLUSTER: &str = "p=s1.r1.h1.v q=s1.r1.h1.w r=s1.r1.h2.v s=s1.r2.h3.v t=s2.r3.h4.v \
                        u=s2.r3.h5.v v=s2.r4.h6.v w=s2.r4.h6.w x=s2.r4.h7.v";
 
-/// Options of rules, each with a value that matters there, beside what may have to be said too.
+/// Options of rules, each with a value that matters there, and what may have to be said too.
 const OPTIONS: [[&str; 2]; 11] = [
     ["--replicas 2", ""],
     ["--digits 2", ""],

@@ -83,7 +83,7 @@ fn stored_sizes_are_brought_up_to_date() {
 }
 
 #[test]
-fn a_new_service_beside_stored_sizes_is_a_warning() {
+fn a_new_service_with_stored_sizes_is_a_warning() {
     let folder = Folder::new(&sheet("size_tb", &["16"; 3]));
     folder.store("--services s --digits 1 -o r");
     folder.write("s", &sheet("note", &[""; 4]));

@@ -1,4 +1,4 @@
-//! Plans and hints beside an absent site, and hints for rules that are hard to satisfy. Each test
+//! Plans and hints while a site is absent, and hints for rules that are hard to satisfy. Each test
 //! runs the program on a small fixed cluster.
 
 use itertools::Itertools;
@@ -18,7 +18,7 @@ fn one_in_each_site() -> PrefixMapping {
 }
 
 #[test]
-fn the_hint_beside_an_absent_site_moves_only_what_has_to_leave() {
+fn the_hint_for_an_absent_site_moves_only_what_has_to_leave() {
     let without_z = SITES.split(" e=").next().unwrap();
     for (services, command) in [
         (SITES, "decommission a --down z"),
@@ -40,7 +40,7 @@ fn the_hint_beside_an_absent_site_moves_only_what_has_to_leave() {
 }
 
 #[test]
-fn a_base_that_stays_does_not_block_a_repair_beside_an_absent_site() {
+fn a_base_that_stays_does_not_block_a_repair_despite_an_absent_site() {
     // Base 0 is invalid, and is not on `a`. The other 15 bases have to leave `a`.
     for invalid_row in ["0: b c d", "0: b c"] {
         let (folder, input) = cluster_files(SITES, &filled(1, &["a", "c", "e"], invalid_row));

@@ -71,13 +71,13 @@ fn a_duplicate_name_is_refused_with_a_message() {
 #[test]
 fn a_duplicate_name_is_refused_under_every_key_even_with_white_space() {
     for key in ["at_most", "max_load", "weight"] {
-        let is_accepted_beside_h1 = |name| {
+        let is_accepted_with_h1 = |name| {
             let text = format!(r#"{{"{key}": {{"h1": 1, "{name}": 2}}}}"#);
             serde_json::from_str::<RulesFile>(&text).is_ok()
         };
-        assert!(is_accepted_beside_h1("h2"), "{key}");
-        assert!(!is_accepted_beside_h1("h1"), "{key}");
-        assert!(!is_accepted_beside_h1(" h1"), "{key}");
+        assert!(is_accepted_with_h1("h2"), "{key}");
+        assert!(!is_accepted_with_h1("h1"), "{key}");
+        assert!(!is_accepted_with_h1(" h1"), "{key}");
     }
 }
 

@@ -173,14 +173,14 @@ impl Instance {
         Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), held)
     }
 
-    pub(crate) fn caps_beside(&self, kept: &Kept) -> Caps<'_> {
-        Caps::beside(&self.topology, self.mapping.digits(), self.rules, [], kept)
+    pub(crate) fn caps_keeping(&self, kept: &Kept) -> Caps<'_> {
+        Caps::keeping(&self.topology, self.mapping.digits(), self.rules, [], kept)
     }
 
     #[track_caller]
-    pub(crate) fn bands_beside(&self, kept: &Kept) -> Bands {
+    pub(crate) fn bands_keeping(&self, kept: &Kept) -> Bands {
         let Self { topology, mapping, rules, tolerance, .. } = self;
-        Bands::beside(topology, mapping.digits(), *rules, *tolerance, kept)
+        Bands::keeping(topology, mapping.digits(), *rules, *tolerance, kept)
             .expect("satisfiable rules")
     }
 

@@ -105,15 +105,15 @@ impl<'a> Rows<'a> {
     /// The fewest copies between sites that give the base these services.
     fn copies_to(&self, services: &[&Service]) -> usize {
         let mut gains = 0;
-        let mut beside_a_peer = 0;
+        let mut near_a_peer = 0;
         for members in domains::group(services, Level::Site) {
             let had = count_near(&self.before, members[0], Level::Site);
             let gained = members.len().saturating_sub(had);
             gains += gained;
             // The first replica of a site is a peer for the others.
-            beside_a_peer += if had == 0 { gained - 1 } else { gained };
+            near_a_peer += if had == 0 { gained - 1 } else { gained };
         }
-        gains - beside_a_peer.min(self.sent_by_peers())
+        gains - near_a_peer.min(self.sent_by_peers())
     }
 }
 

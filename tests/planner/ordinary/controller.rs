@@ -431,7 +431,7 @@ fn no_base_is_short_after_the_step_that_follows_a_dead_host() {
     for (seed, mut rng) in cases(2_400) {
         live(seed, &mut rng, &mut tally);
     }
-    figures::coverage("repairs beside an objection", tally.repairs);
+    figures::coverage("repairs despite an objection", tally.repairs);
     figures::coverage("reboots without a question", tally.quiet_reboots);
     figures::coverage("answers that last", tally.accepted);
     figures::quality("questions about the room without a yes", tally.unanswerable);

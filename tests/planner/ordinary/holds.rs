@@ -12,7 +12,7 @@ use crate::instance::{Cluster, Policy};
 use crate::notation::digits;
 
 #[test]
-fn an_equal_growth_beside_a_hold_makes_no_loss_fatal() {
+fn an_equal_growth_with_a_hold_makes_no_loss_fatal() {
     for (seed, mut rng) in cases(1_000) {
         let shapes: [(&[usize], _); 3] =
             [(&[3], Level::Rack), (&[1, 1, 1], Level::Site), (&[2, 2, 2], Level::Site)];
@@ -79,7 +79,7 @@ fn a_check_ignores_a_hold_and_names_it() {
     let check = setup.review(&Wish::check()).unwrap();
     assert_eq!(check.verdict, Verdict::NotOk);
     assert_eq!(check.find(Concern::Hold).unwrap().names, ["h0d0"]);
-    // A rebalance beside the hold would move nothing.
+    // A rebalance with the hold would move nothing.
     assert!(check.advice.iter().all(|advice| advice.review.plan.moves() > 0));
     let (settings, moves) = advised(&check, Concern::Hold);
     assert!(settings.contains(&Setting::NoHold));
@@ -111,7 +111,7 @@ fn a_lock_is_only_a_note_for_a_plan_with_moves() {
 }
 
 #[test]
-fn a_bootstrap_beside_a_lock_passes_the_review() {
+fn a_bootstrap_with_a_lock_passes_the_review() {
     for (seed, mut rng) in cases(1_000) {
         let cluster = Cluster::draw(&mut rng, 3, 2).mostly_default(&mut rng);
         let topology = put_locked(cluster.topology(), &cluster.any_host(&mut rng));

@@ -60,7 +60,7 @@ enum Operation {
     Replace,
 }
 
-/// A cluster whose last failure domain is small, and a change beside a limit there.
+/// A cluster whose last failure domain is small, and a change under a limit there.
 #[derive(Debug)]
 struct Squeeze {
     /// The cluster before the change, without limits.

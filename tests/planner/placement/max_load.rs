@@ -42,7 +42,7 @@ fn assert_smallest(topology: &Topology, needed: u64, fits: impl Fn(&Topology) ->
 
 /// The caps of the domains around each service. With `spread`, they depend on the maximum loads.
 fn caps(cluster: &Topology, digits: Digits, rules: Rules, kept: &Kept) -> Vec<[usize; 4]> {
-    let caps = judge::Caps::beside(cluster, digits, rules, [], kept);
+    let caps = judge::Caps::keeping(cluster, digits, rules, [], kept);
     cluster
         .services()
         .iter()

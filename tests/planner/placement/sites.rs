@@ -193,7 +193,7 @@ fn cases() -> impl Strategy<Value = Case> {
 
 #[test]
 #[ignore = "only records figures, which `.ci/deep` compares"]
-fn the_copies_between_sites_are_recorded_beside_those_of_the_best_flow() {
+fn the_copies_between_sites_are_compared_with_those_of_the_best_flow() {
     let all_needless = Cell::new(0);
     let all_moves = Cell::new(0);
     let worst_percent = Cell::new(0);

@@ -48,7 +48,7 @@ impl Case {
     }
 
     fn even_caps(&self) -> EvenCaps<'_> {
-        EvenCaps::beside(&self.topology, self.mapping.digits(), self.rules, &self.kept())
+        EvenCaps::keeping(&self.topology, self.mapping.digits(), self.rules, &self.kept())
     }
 
     fn kept(&self) -> bands::Kept {
@@ -59,7 +59,7 @@ impl Case {
     fn assert_crowding_is_reported(&self, Planned { plan, after }: &Planned) {
         let Self { topology, mapping, rules, tolerance, held } = self;
         let kept = bands::Kept::held(after, topology, (*rules, *tolerance), held);
-        let even = EvenCaps::beside(topology, mapping.digits(), *rules, &kept);
+        let even = EvenCaps::keeping(topology, mapping.digits(), *rules, &kept);
         let safety = plan.safety(mapping, topology, &self.options(*rules)).unwrap();
         assert_eq!(safety.spread_after.crowded(), even.crowded(after));
     }
@@ -94,8 +94,13 @@ impl Case {
     /// Whether a result of the oracle has as many moves as a plan, and loads that are as even.
     fn is_as_good(&self, best: &Least, planned: &Planned) -> bool {
         let Planned { plan, after } = planned;
-        let distance =
-            judge::distance_beside(after, &self.topology, self.rules, self.tolerance, &self.kept());
+        let distance = judge::distance_keeping(
+            after,
+            &self.topology,
+            self.rules,
+            self.tolerance,
+            &self.kept(),
+        );
         best.distance == distance && best.moves == plan.moves() as u64
     }
 }

@@ -75,7 +75,7 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
 }
 
 #[test]
-fn a_replacement_beside_held_services_verifies_and_keeps_the_maximum_loads() {
+fn a_replacement_with_held_services_verifies_and_keeps_the_maximum_loads() {
     let mut planned = 0;
     for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let Some(Replacement { topology, old }) = Replacement::choose(&instance, seed) else {

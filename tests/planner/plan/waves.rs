@@ -25,7 +25,7 @@ type Rows<'a> = BTreeMap<Base, Vec<&'a str>>;
 pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     let Instance { topology, mapping, rules, .. } = instance;
     let kept = Kept::of(plan, mapping, topology, instance.rules);
-    let caps = Caps::beside(topology, mapping.digits(), *rules, plan.drained(), &kept);
+    let caps = Caps::keeping(topology, mapping.digits(), *rules, plan.drained(), &kept);
     let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
     let before = mapping.resolve(topology);
     let mut rows = rows_of(&before);
@@ -92,7 +92,7 @@ fn waves_keep_a_rule_that_no_other_rule_implies() {
 
 /// The unknown services sort after the known ones (`x`, `y`) or before them (`0`, `1`).
 #[test]
-fn removals_of_excess_replicas_keep_the_quorum_beside_unknown_services() {
+fn removals_of_excess_replicas_keep_the_quorum_despite_unknown_services() {
     let topology = topology("a=v0 b=v1 c=v2");
     let rules = notation::rules(1, 1);
     for row in ["a b x", "a b c x y", "0 a b", "0 1 a b c"] {

@@ -226,7 +226,7 @@ impl Trial<'_> {
     /// Whether no domain of a service has more replicas of the base than any rule allows.
     fn keeps_caps_around(&self, name: &str, mapping: &PrefixMapping) -> bool {
         let topology = &self.instance.topology;
-        let caps = self.instance.caps_beside(&self.kept);
+        let caps = self.instance.caps_keeping(&self.kept);
         let service = domains::find(topology, name).unwrap();
         let index = topology.find(name).unwrap();
         let peers = mapping.services_of(self.base).filter_map(|peer| topology.find(peer));
@@ -247,7 +247,7 @@ impl Trial<'_> {
 
     /// The distance of each available service and each domain from its band.
     fn distances_from_bands(&self, mapping: &PrefixMapping) -> Vec<u64> {
-        let bands = self.instance.bands_beside(&self.kept);
+        let bands = self.instance.bands_keeping(&self.kept);
         bands.distances(&judge::loads(mapping, &self.instance.topology))
     }
 }
@@ -336,7 +336,7 @@ fn a_base_with_too_many_replicas_gets_no_others() {
 }
 
 #[test]
-fn a_base_keeps_its_quorum_beside_held_services_that_are_down() {
+fn a_base_keeps_its_quorum_despite_held_services_that_are_down() {
     let topology = topology("a=h1.v b=h2.v c=h3.v d=h4.v!down e=h5.v!down f=h6.v");
     let mapping = filled(1, &["a"], "0: a b c d e");
     let options = rebalancing(notation::rules(1, 1)).hold(["d", "e"]);

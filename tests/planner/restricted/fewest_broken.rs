@@ -150,7 +150,7 @@ fn assert_plan_is_optimal(
 
     let remaining = &domains::drained(topology, drained.iter().copied());
     let kept = bands::Kept::rebalance(mapping, remaining, (*rules, *tolerance), held, &[]);
-    if bands::shares_beside(remaining, mapping.digits(), *rules, &kept).is_none() {
+    if bands::shares_keeping(remaining, mapping.digits(), *rules, &kept).is_none() {
         let restrictions = Restrictions { held, drained, held_bases: &[] };
         assert!(
             plan.ok().is_none_or(|plan| gives_way(&plan, instance, restrictions, None)),
@@ -160,7 +160,7 @@ fn assert_plan_is_optimal(
     }
 
     let before = mapping.resolve(remaining);
-    let caps = Caps::beside(remaining, mapping.digits(), *rules, [], &kept);
+    let caps = Caps::keeping(remaining, mapping.digits(), *rules, [], &kept);
     let search = Search { caps, held: held.iter().copied().collect() };
     let ratings = search.best_ratings(&before);
 
@@ -184,7 +184,7 @@ fn assert_plan_is_optimal(
         coverage.bases_without_room += usize::from(!best.waived.is_empty());
     }
 
-    let distance = judge::distance_beside(&after, remaining, *rules, *tolerance, &least.kept);
+    let distance = judge::distance_keeping(&after, remaining, *rules, *tolerance, &least.kept);
     assert_eq!(distance, least.distance, "{restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     assert!(plan.is_minimal(), "{:?}", plan.lower_bound());

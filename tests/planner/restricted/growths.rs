@@ -1,4 +1,4 @@
-//! What an operator notices when a cluster grows beside holds, or within a limit: the fullest
+//! What an operator notices when a cluster grows with holds, or within a limit: the fullest
 //! service, and changes that a run can't make. No test here knows of shares or bands.
 
 use std::collections::BTreeSet;
@@ -81,7 +81,7 @@ impl Growth {
 }
 
 #[test]
-fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
+fn a_bootstrap_is_balanced_despite_any_locks_and_holds() {
     let mut judged = 0;
     for_all(3_000, satisfiable(Size::SMALL).mostly_default(), |unlocked, _| {
         let Instance { topology, mapping, rules, .. } = &unlocked.clone().with_put_locked();
@@ -107,7 +107,7 @@ fn a_bootstrap_is_balanced_beside_any_locks_and_holds() {
 
 #[test]
 #[ignore = "only records figures, which `.ci/deep` compares"]
-fn the_fullest_service_beside_a_hold_is_compared_with_a_flow() {
+fn the_fullest_service_with_a_hold_is_compared_with_a_flow() {
     let mut too_full = 0;
     for growth in growths(400) {
         let (_, after) = growth.plan(&rebalancing(by_weight()).hold(&growth.held));

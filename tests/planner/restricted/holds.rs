@@ -59,7 +59,7 @@ pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restriction
     }
     assert!(!least.overloads, "{restrictions:?}");
     let remaining = domains::drained(topology, drained.iter().copied());
-    let distance = judge::distance_beside(&after, &remaining, *rules, *tolerance, &least.kept);
+    let distance = judge::distance_keeping(&after, &remaining, *rules, *tolerance, &least.kept);
     assert_eq!(distance, least.distance, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     true
@@ -294,7 +294,7 @@ fn a_surplus_replica_stays_if_the_held_ones_have_no_quorum() {
 
 /// The loads begin in the bands that they have without a hold, but the repairs leave these bands.
 #[test]
-fn a_second_plan_is_empty_if_a_repair_beside_a_hold_has_changed_balanced_loads() {
+fn a_second_plan_is_empty_if_a_repair_with_a_hold_has_changed_balanced_loads() {
     let topology = topology("a=s1.r0.h0.v0 b=h0.v0 c=r0.h0.v0 d=v0!down");
     let short = "0: c d | 1: b c | 2: a b d | 4: a c d | 7: a b d | 9: a c d | D: a c d";
     let before = filled(1, &["a", "b", "c", "d"], short);

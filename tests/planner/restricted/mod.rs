@@ -82,8 +82,8 @@ fn assert_harmless(instance: &Instance, options: &RebalanceOptions, plan: &Plan)
     let before = mapping.resolve(topology);
     let remaining = domains::drained(topology, plan.drained());
     let kept = Kept::of(plan, mapping, topology, *rules);
-    let bands =
-        Bands::beside(&remaining, before.digits(), *rules, options.get_tolerance(), &kept).unwrap();
+    let bands = Bands::keeping(&remaining, before.digits(), *rules, options.get_tolerance(), &kept)
+        .unwrap();
 
     let unlimited = options.clone().max_moves(usize::MAX).max_moves_per_base(usize::MAX);
     let end = rebalanced(&before, topology, &unlimited);

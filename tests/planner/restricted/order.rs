@@ -123,7 +123,7 @@ impl Case {
         let rules = self.options.get_rules();
         let remaining = domains::drained(topology, complete.drained());
         let kept = Kept::of(complete, mapping, topology, rules);
-        let bands = Bands::beside(&remaining, mapping.digits(), rules, Tolerance::ZERO, &kept)?;
+        let bands = Bands::keeping(&remaining, mapping.digits(), rules, Tolerance::ZERO, &kept)?;
         let loads = judge::loads(&mapping.apply(complete).unwrap(), topology);
         (bands.distance(&loads) == Distance::ZERO).then_some(bands)
     }
@@ -237,7 +237,7 @@ fn a_curve_has_the_result_of_each_limit() {
         let remaining = domains::drained(topology, complete.drained());
         let kept = Kept::of(complete, mapping, topology, options.get_rules());
         let caps =
-            judge::Caps::beside(&remaining, mapping.digits(), options.get_rules(), [], &kept);
+            judge::Caps::keeping(&remaining, mapping.digits(), options.get_rules(), [], &kept);
         for limit in case.limits(&mut rng) {
             let (point, plan) = (curve.after(limit), case.limited(limit));
             let after = mapping.apply(&plan).unwrap();

@@ -31,7 +31,7 @@ fn a_base_without_a_service_is_repaired_before_the_loads() {
 /// A base on the drained `g` and a dead service keeps `g` for its quorum. So its new replica has to
 /// go to the full host `h0`, where other repairs have to make room first.
 #[test]
-fn other_repairs_make_room_for_a_quorum_beside_a_drained_replica() {
+fn other_repairs_make_room_for_a_quorum_despite_a_drained_replica() {
     let topology = topology("a=h0.1 b=h0.2 c=h0.3 d=h0.4 e=h0.5 f=h1.1 g=h1.2");
     let names = ["a", "b", "c", "d", "e", "f", "g", "x", "y", "z"];
     let options = rebalancing(rules(2, 2)).drain(["g"]).max_moves(180);
@@ -49,7 +49,7 @@ fn other_repairs_make_room_for_a_quorum_beside_a_drained_replica() {
 
 /// The only running replica is on `c`, which is drained. It is removed only after `b` has a copy.
 #[test]
-fn a_limit_deletes_no_live_copy_beside_one_that_is_held_and_down() {
+fn a_limit_deletes_no_live_copy_while_another_is_held_and_down() {
     let topology = topology("a=h1.v1!down b=h2.v1 c=h1.v2");
     let mapping = filled(1, &["a", "c"], "");
     let options = rebalancing(rules(1, 2)).hold(["a"]).drain(["c"]);
@@ -173,7 +173,7 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
         judged += 1;
 
-        let caps = instance.caps_beside(&Kept::of(&complete, mapping, topology, instance.rules));
+        let caps = instance.caps_keeping(&Kept::of(&complete, mapping, topology, instance.rules));
         let fewest_invalid = count_invalid_by(&mapping.apply(&complete).unwrap(), &caps);
         let is_repaired = |end: &PrefixMapping| count_invalid_by(end, &caps) <= fewest_invalid;
 

@@ -92,7 +92,7 @@ fn a_plan_shows_the_smallest_domain_whose_loss_it_makes_fatal() {
 }
 
 #[test]
-fn a_warning_about_a_loss_is_minor_only_beside_a_loss_that_is_as_small_and_as_harmful() {
+fn a_warning_about_a_loss_is_minor_only_if_another_loss_is_as_small_and_as_harmful() {
     let mut judged = 0;
     for_all_reviews(|_, review| {
         for hidden in Claim::read_all(&review.drawbacks) {

@@ -110,10 +110,10 @@ fn both_verifiers_count_no_more_replicas_than_there_are() {
     assert_eq!(cases.assert_verifiers_agree(), 1);
 }
 
-/// A bound of 0 is always true, but beside a hold the certificate also has to bound the penalty.
+/// A bound of 0 is always true, but with a hold the certificate also has to bound the penalty.
 #[test]
 #[ignore = "needs python3"]
-fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_beside_a_hold() {
+fn both_verifiers_refuse_a_negative_bound_of_a_limited_plan_with_a_hold() {
     let topology = topology("a=h1 b=h2 c=h3");
     let mapping = filled(1, &["a", "b", "c"], "");
     let options = rebalancing(notation::rules(2, 1)).hold(["a"]).max_moves(3);
@@ -227,7 +227,7 @@ fn both_verifiers_accept_honest_plans() {
 
 #[test]
 #[ignore = "needs python3"]
-fn both_verifiers_accept_plans_beside_limits_that_loosen_the_caps() {
+fn both_verifiers_accept_plans_under_limits_that_loosen_the_caps() {
     let mut cases = Cases::new("loosened");
     for_all_core(2_000, satisfiable(Size::SMALL).with_max_loads(), |instance, seed| {
         let instance = instance.with_default_rules(seed);

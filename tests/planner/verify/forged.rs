@@ -153,7 +153,7 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     let [own, best] = if ShareKind::of(plan).counts_held {
         let kept = Kept::of(plan, mapping, topology, instance.rules);
         let bands =
-            Bands::beside(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
+            Bands::keeping(&drained, mapping.digits(), goal.rules(), goal.tolerance(), &kept)
                 .unwrap();
         [after, best_after].map(|mapping| bands.distance(&loads(&mapping, &drained)))
     } else {

@@ -82,7 +82,7 @@ fn repair(namespace: &mut Namespace, options: &RunOptions) -> RunReport {
 }
 
 /// The audit of a namespace in which base 0 has no file, and each other base has some containers.
-fn audit_beside(containers: usize) -> Audit {
+fn audit_with(containers: usize) -> Audit {
     let used: Vec<_> = (1..16).flat_map(|index| vec![index; containers]).collect();
     let mut run = Run::audit(digits(1), SERVICES, &RunOptions::new("NS"));
     survey(&mut run, &mut namespace(Settings::default(), &used))
@@ -90,14 +90,14 @@ fn audit_beside(containers: usize) -> Audit {
 
 #[test]
 fn a_base_without_files_is_unused_if_the_others_have_few_containers() {
-    let audit = audit_beside(3);
+    let audit = audit_with(3);
     assert_eq!(audit.unused, [base(0)]);
     assert_eq!(audit.destroyed, []);
 }
 
 #[test]
 fn a_base_without_files_is_destroyed_if_the_others_have_many_containers() {
-    let audit = audit_beside(20);
+    let audit = audit_with(20);
     assert_eq!(audit.unused, []);
     assert_eq!(audit.destroyed, [base(0)]);
 }

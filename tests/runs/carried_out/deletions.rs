@@ -339,7 +339,7 @@ fn a_property_without_a_clear_answer_is_awaited_before_it_is_deleted() {
 }
 
 #[test]
-fn a_deleted_container_of_a_list_is_no_problem_beside_a_dead_source() {
+fn a_deleted_container_of_a_list_is_no_problem_despite_a_dead_source() {
     for (requests, time) in iproduct!((0..70).step_by(depth::pick(7, 1)), [0, 400]) {
         let (mut player, takes) = (player(1), Duration::from_millis(time));
         let namespace = &mut player.stage.namespace;

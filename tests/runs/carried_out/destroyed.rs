@@ -11,7 +11,7 @@ use crate::namespace::{Release, Set, Settings};
 
 /// The plan moves the bases `A` and `B`. The others have this number of containers each, and `A` has
 /// no file.
-fn beside(containers: usize, release: Release) -> (Player, Base) {
+fn destroyed_among(containers: usize, release: Release) -> (Player, Base) {
     among(16, containers, release)
 }
 
@@ -46,7 +46,7 @@ fn repair(player: &mut Player, options: &RunOptions) -> (Audit, RunReport) {
 #[test]
 fn a_repair_does_not_touch_it_and_each_audit_reports_it() {
     for release in Release::SUPPORTED {
-        let (mut player, base) = beside(20, release);
+        let (mut player, base) = destroyed_among(20, release);
         for _ in 0..2 {
             let (audit, report) = repair(&mut player, &options());
 
@@ -60,7 +60,7 @@ fn a_repair_does_not_touch_it_and_each_audit_reports_it() {
 #[test]
 fn a_plan_moves_it_only_when_its_data_is_given_up() {
     for release in Release::SUPPORTED {
-        let (mut player, base) = beside(20, release);
+        let (mut player, base) = destroyed_among(20, release);
 
         let report = run(&mut player, &options()).unwrap();
 
@@ -74,7 +74,7 @@ fn a_plan_moves_it_only_when_its_data_is_given_up() {
 #[test]
 fn a_plan_moves_an_unused_base_if_the_others_have_few_containers() {
     for containers in [0, 3] {
-        let (mut player, _) = beside(containers, Release::Master);
+        let (mut player, _) = destroyed_among(containers, Release::Master);
 
         assert!(run(&mut player, &options()).unwrap().is_complete(), "{containers}");
     }

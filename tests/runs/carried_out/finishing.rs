@@ -376,7 +376,7 @@ fn seen_mark(player: &mut Player) -> Option<RunMark> {
 }
 
 #[test]
-fn a_run_is_refused_beside_the_mark_of_another_until_that_expires() {
+fn a_run_is_refused_until_the_mark_of_another_expires() {
     let mark = |plan, time| options().mark(RunMark::new(plan, "here", time));
     let killed = || {
         let mut player = moving("12: b c d", Settings::default());

@@ -147,7 +147,7 @@ fn a_damaged_file_never_becomes_the_only_one_of_three() {
 }
 
 #[test]
-fn a_single_replica_survives_a_lost_leave_beside_a_proxy_without_a_flush() {
+fn a_single_replica_survives_a_lost_leave_despite_a_proxy_without_a_flush() {
     for calm in variants(&moving_single_replica(&[])) {
         let routes = tally::play(&calm).routes;
         let leaves = routes.iter().positions(|route| route == "admin/leave");

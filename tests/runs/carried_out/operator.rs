@@ -182,7 +182,7 @@ impl<'a> Operator<'a> {
         self.player.writes = if are_stopped { 0 } else { self.schedule.writes };
     }
 
-    /// Does what a report asks for beside a repeat. Returns the new options, if they differ.
+    /// Does what a report asks for in addition to a repeat. Returns the new options, if they differ.
     fn follow_hints(&mut self, options: &RunOptions, report: &RunReport) -> Option<RunOptions> {
         let kinds = kinds(report);
         let mut next = options.clone();
@@ -204,7 +204,7 @@ impl<'a> Operator<'a> {
         (next != *options).then_some(next)
     }
 
-    /// The number of services that may be down at once, beside the dead ones.
+    /// The number of services that may be down at once, in addition to the dead ones.
     pub(super) fn most_down(&self) -> usize {
         let Stage { subjects, dead, .. } = &self.player.stage;
         let sizes = subjects.iter().flat_map(|subject| [subject.old.len(), subject.new.len()]);

@@ -149,7 +149,7 @@ fn a_base_stays_near_the_row_of_a_frozen_meta0() {
 }
 
 #[test]
-fn known_gap_a_meta0_that_thaws_beside_a_peer_that_is_behind_loses_a_write() {
+fn known_gap_a_meta0_that_thaws_while_a_peer_is_behind_loses_a_write() {
     assert_all_need(
         Excuse::Flaw(Flaw::StaleRow),
         &[r#"{"bases": [{"first": 1, "past": "Unused"}, {"past": "Stale"}], "batch": 2,
@@ -414,7 +414,7 @@ fn the_peers_in_the_old_file_of_a_receiver_do_not_block_a_restoration() {
 }
 
 #[test]
-fn a_failed_read_beside_a_dropped_master_leaves_no_kept_copy() {
+fn a_failed_read_with_a_dropped_master_leaves_no_kept_copy() {
     assert_all_hold(&[
         r#"{"bases": [{"past": "Written"}], "batch": 1, "digits": 1, "jobs": 1, "legs":
             [{"incidents": [["link, link, list", "Kill"]], "scope": "Whole"}, {"incidents":

@@ -123,7 +123,7 @@ fn a_host_name_vouches_only_for_a_single_listed_proxy() {
 }
 
 #[test]
-fn a_run_does_not_go_on_beside_one_that_has_overtaken_the_store_of_its_mark() {
+fn a_run_does_not_go_on_if_another_has_overtaken_the_store_of_its_mark() {
     let Stage { mut namespace, plan, .. } = moving("12: b c d", Settings::default()).stage;
     let [mut slow, mut quick] = ["slow", "quick"].map(|name| Stepped::new(&plan, name));
     slow.go(&mut namespace, is_store);

@@ -404,7 +404,7 @@ fn the_file_of_an_earlier_container_is_kept_without_an_alarm() {
 }
 
 #[test]
-fn a_move_does_not_start_beside_an_unnamed_proxy() {
+fn a_move_does_not_start_with_an_unnamed_proxy() {
     let lab = Lab::new();
     lab.server.namespace().listed_proxies = vec![("127.0.0.1:1".to_owned(), true)];
 

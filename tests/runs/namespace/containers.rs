@@ -35,7 +35,7 @@ pub(crate) struct Rdir {
     pub(crate) indexes: BTreeMap<String, BTreeMap<String, String>>,
 }
 
-/// What meta1 has of a container beside its row.
+/// What meta1 has of a container apart from its row.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Reference {
     /// The acknowledged writes of each earlier container with this name.

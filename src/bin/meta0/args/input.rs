@@ -101,7 +101,7 @@ impl InputArgs {
     /// locations, the mistakes, the obsolete names of the rules file, and an unused
     /// `--location-from-address`.
     pub(crate) fn warnings(&self, cluster: &Cluster, setup: &Setup) -> Result<Vec<Note>, Failure> {
-        let slips = Drawback::of_locations_beside(
+        let slips = Drawback::of_locations_with(
             &setup.mapping,
             &cluster.topology,
             setup.options.get_drain(),

@@ -239,7 +239,7 @@ mod tests {
 
     use super::*;
 
-    /// The full pattern that is offered beside some listed locations.
+    /// The full pattern that is offered for some listed locations.
     fn offer(listed: &str, pattern: &str) -> Option<String> {
         let service = |location: &str| Service::new(location, location.parse().unwrap());
         let listed = Topology::new(listed.split_whitespace().map(service)).unwrap();
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn beside_a_list_without_racks_the_rack_is_lacking() {
+    fn with_a_list_without_racks_the_rack_is_lacking() {
         assert_eq!(offer("dc.all.a.6110", "dc.b.d1").as_deref(), Some("dc.all.b.d1"));
     }
 

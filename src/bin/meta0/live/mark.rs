@@ -50,8 +50,8 @@ pub(crate) fn digest(path: &Path) -> io::Result<String> {
     Ok(hex)
 }
 
-/// The path of the journal beside a plan file, or beside a link to it.
-pub(crate) fn journal_beside(plan: &Path) -> PathBuf {
+/// The path of the journal of a plan file, or of a link to it.
+pub(crate) fn journal_path(plan: &Path) -> PathBuf {
     let mut name = plan.file_name().unwrap_or_default().to_owned();
     name.push(".journal");
     plan.with_file_name(name)
@@ -61,7 +61,7 @@ pub(crate) fn journal_beside(plan: &Path) -> PathBuf {
 /// shows nothing.
 pub(crate) fn is_killed(mark: &RunMark) -> bool {
     let plan = Path::new(&mark.plan);
-    let journal = journal_beside(plan);
+    let journal = journal_path(plan);
     let is_unlocked =
         journal.is_file() && File::open(journal).is_ok_and(|file| file.try_lock_shared().is_ok());
     // Another machine can have another plan at the same path.

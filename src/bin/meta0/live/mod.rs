@@ -23,7 +23,7 @@ use meta0::run::{Preview, Run, RunError, RunOptions};
 use meta0::{Digits, Service, Topology};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
-pub(crate) use self::mark::{digest, is_killed, journal_beside, own_mark};
+pub(crate) use self::mark::{digest, is_killed, journal_path, own_mark};
 pub(crate) use self::progress::{ProgressBar, rounded};
 pub(crate) use self::proxies::Proxy;
 use self::proxies::TIMEOUT;

@@ -28,7 +28,7 @@ pub(crate) fn stored_hold_hint(
     let ends_typed = !typed.is_empty() && !stored.is_empty();
     let step =
         rules.ending_holds(&ended).or_else(|| ends_typed.then(|| "leave out --hold".into()))?;
-    // The advice has ended all holds, so its promise may be false beside one that stays.
+    // The advice has ended all holds, so its promise may be false if one stays.
     match review.advice_against(drawback) {
         Some(advice) if ended.len() == stored.len() => {
             let effect = &advice.proposal.effect;

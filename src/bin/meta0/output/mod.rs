@@ -1,6 +1,6 @@
 //! Writes files and standard output, and checks that no output replaces an input.
 //!
-//! Files are written completely or not at all. [`Staged::add`] writes to a temporary file beside
+//! Files are written completely or not at all. [`Staged::add`] writes to a temporary file next to
 //! the output, and [`Staged::commit`] renames it at the end of a run. Pipes and devices can't be
 //! replaced, so they are written at once.
 
@@ -165,7 +165,7 @@ pub(crate) fn cant_write(what: impl fmt::Display, error: &io::Error) -> Failure 
     Failure::because(format_args!("can't write {what}"), error).of_kind(Kind::Output)
 }
 
-/// Writes a temporary file beside `path`. A pipe or a device is written at once, and gives `None`.
+/// Writes a temporary file next to `path`. A pipe or a device is written at once, and gives `None`.
 fn stage_file(
     path: &Path,
     content: impl FnOnce(&mut dyn Write) -> io::Result<()>,

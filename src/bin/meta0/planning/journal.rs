@@ -1,11 +1,11 @@
-//! The journal that `meta0 plan run` keeps beside a plan.
+//! The journal that `meta0 plan run` keeps next to a plan.
 //!
 //! A run finds the state of each base in the namespace. The journal only locks out a second run,
 //! and tells other commands that bases may be half changed. A dump of the mapping doesn't show
 //! this, and only the plan file can finish these bases or take them back.
 //!
-//! The journal is beside the file itself, so all symbolic links to a plan share it. Earlier
-//! releases wrote it beside the link. A run takes such a journal over.
+//! The journal is next to the file itself, so all symbolic links to a plan share it. Earlier
+//! releases wrote it next to the link. A run takes such a journal over.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -18,7 +18,7 @@ use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::live::{digest, journal_beside};
+use crate::live::{digest, journal_path};
 use crate::output::{Output, sync, sync_name};
 use crate::text::note::Note;
 use crate::text::words::quoted_path;
@@ -42,8 +42,8 @@ pub(crate) struct Journal {
     digest: String,
     /// Whether an earlier run may have left bases half changed.
     was_interrupted: bool,
-    /// The locked journals beside links to the plan.
-    beside_links: Vec<LockedFile>,
+    /// The locked journals next to links to the plan.
+    of_links: Vec<LockedFile>,
 }
 
 /// A journal file. It is locked as long as it is open.
@@ -74,15 +74,15 @@ impl Journal {
 
         // This keeps the other journals that exist. The journal itself is already locked.
         paths.retain(|other| is_same_file(other, &locked.path).is_ok_and(|is_same| !is_same));
-        let mut beside_links = Vec::new();
+        let mut of_links = Vec::new();
         for path in paths {
             let opened = File::options().read(true).write(true).open(&path);
             let file = opened.map_err(|error| unwritable(&path, &error))?;
-            let beside_link = LockedFile::new(file, path)?;
-            was_interrupted |= beside_link.was_interrupted(&digest)?;
-            beside_links.push(beside_link);
+            let of_link = LockedFile::new(file, path)?;
+            was_interrupted |= of_link.was_interrupted(&digest)?;
+            of_links.push(of_link);
         }
-        Ok(Self { locked, digest, was_interrupted, beside_links })
+        Ok(Self { locked, digest, was_interrupted, of_links })
     }
 
     /// Records that bases may be half changed from here on.
@@ -91,8 +91,8 @@ impl Journal {
         // The plan is in the same folder.
         sync_name(&self.locked.path);
         // This journal has their state now. One that stays only causes a needless warning.
-        for beside_link in &self.beside_links {
-            let _ = fs::remove_file(&beside_link.path);
+        for of_link in &self.of_links {
+            let _ = fs::remove_file(&of_link.path);
         }
         Ok(())
     }
@@ -154,18 +154,18 @@ impl LockedFile {
 }
 
 fn unwritable(path: &Path, error: &io::Error) -> Failure {
-    cant_write(path, error).hint("it has to be beside the plan")
+    cant_write(path, error).hint("it has to be in the folder of the plan")
 }
 
 fn cant_write(path: &Path, error: &io::Error) -> Failure {
     Failure::because(format_args!("can't write the journal {}", path.display()), error)
 }
 
-/// The places for a journal: beside each symbolic link that leads to a plan, and last beside the
+/// The places for a journal: next to each symbolic link that leads to a plan, and last next to the
 /// file itself.
 fn journal_paths(plan: &Path) -> Vec<PathBuf> {
     let paths = iter::successors(Some(plan.to_owned()), |link| link_target(link)).take(LINKS + 1);
-    paths.map(|path| journal_beside(&path)).collect()
+    paths.map(|path| journal_path(&path)).collect()
 }
 
 /// The path that a symbolic link points to. `None` if this is no link.
@@ -188,7 +188,7 @@ pub(super) fn replaced_plan_note(plan: &Output) -> Option<Note> {
 
 /// The note for an interrupted plan. Its first hint begins with `hint_start`.
 fn journal_note(plan: &Path, hint_start: &str) -> Option<Note> {
-    // The journal beside the file itself comes first.
+    // The journal of the file itself comes first.
     for journal in journal_paths(plan).iter().rev() {
         let state = match unfinished_state(journal, plan) {
             Ok(Some(state)) => state,

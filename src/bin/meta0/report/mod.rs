@@ -321,7 +321,7 @@ pub(crate) struct Section {
     tables: Vec<(String, Table)>,
     /// What the text shows in place of the tables.
     text: Option<String>,
-    /// Whether a page has room for two such sections beside each other.
+    /// Whether a page has room for two such sections side by side.
     is_narrow: bool,
 }
 

@@ -7,7 +7,7 @@ use std::thread;
 /// Returns the results of both jobs.
 pub(crate) fn both<A, B: Send>(
     here: impl FnOnce() -> A,
-    beside: impl FnOnce() -> B + Send,
+    background: impl FnOnce() -> B + Send,
 ) -> (A, B) {
     // Linux often queues a new thread behind its parent, for milliseconds. But a thread that wakes
     // up gets an idle core. So the parent sleeps until the new thread runs.
@@ -15,7 +15,7 @@ pub(crate) fn both<A, B: Send>(
     thread::scope(|scope| {
         let thread = scope.spawn(|| {
             start.wait();
-            beside()
+            background()
         });
         start.wait();
         (here(), thread.join().unwrap_or_else(|panic| resume_unwind(panic)))

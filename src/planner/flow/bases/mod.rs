@@ -311,7 +311,7 @@ impl<'a> Bases<'a> {
     }
 
     /// Whether a base with replicas on `others` may also have one on `service`.
-    pub(crate) fn allows_beside(
+    pub(crate) fn allows_with(
         &self,
         base: usize,
         others: &(impl Iterator<Item = Place> + Clone),

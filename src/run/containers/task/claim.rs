@@ -71,7 +71,7 @@ impl<'a> Claims<'a> {
             return Ok(claims);
         }
         subject.handle.lock(|exchange, state| {
-            // A run from another service may have worked beside this one.
+            // A run from another service may have worked at the same time as this one.
             let until = if claims.others.is_empty() { state.late.start } else { exchange.now };
             state.late.add_foreign(subject.database(), Effect::Unknown, until);
         });

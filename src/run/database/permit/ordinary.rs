@@ -203,7 +203,7 @@ pub(super) fn check_flush(facts: &Facts, peers: &Peers) -> Check<()> {
 /// Fails if a late request can overwrite one of these peers, or bring back a list far from them.
 pub(super) fn check_late(facts: &Facts, next: &Peers) -> Check<()> {
     refuse_late(facts, |effect| match effect {
-        // A single peer takes writes without an election, so no other list may be in use beside it.
+        // A single peer takes writes without an election, so no other list may be in use at the same time.
         Effect::Peers(peers) if peers.len() == 1 || next.len() == 1 => peers != next,
         Effect::Peers(peers) => !is_adjacent(peers, next),
         Effect::File(service) => next.contains(service),

@@ -220,8 +220,8 @@ impl Kept {
         let mapping = mapping.resolve(topology);
         let loads = judge::loads(&mapping, topology);
         let needs_moves = |kept: &Self| {
-            let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, kept);
-            let caps = Caps::beside(topology, mapping.digits(), rules, [], kept);
+            let bands = Bands::keeping(topology, mapping.digits(), rules, tolerance, kept);
+            let caps = Caps::keeping(topology, mapping.digits(), rules, [], kept);
             let is_valid = || judge::count_invalid_by(&mapping, &caps) == 0;
             bands.is_some_and(|bands| bands.distance(&loads) != Distance::ZERO || !is_valid())
         };

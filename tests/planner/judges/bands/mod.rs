@@ -15,7 +15,7 @@ use meta0::{Digits, Domain, Level, Rules, Service, Tolerance, Topology};
 pub(crate) use self::exact::Exact;
 pub(crate) use self::kept::{BareCaps, Kept};
 pub(crate) use self::room::{has_room, is_satisfiable};
-pub(crate) use self::shares::{shares, shares_beside};
+pub(crate) use self::shares::{shares, shares_keeping};
 use crate::domains;
 
 /// The bands of all services and domains of a topology.
@@ -50,18 +50,18 @@ impl Bands {
         rules: Rules,
         tolerance: Tolerance,
     ) -> Option<Self> {
-        Self::beside(topology, digits, rules, tolerance, &Kept::default())
+        Self::keeping(topology, digits, rules, tolerance, &Kept::default())
     }
 
     /// The bands for a plan that leaves some replicas in place.
-    pub(crate) fn beside(
+    pub(crate) fn keeping(
         topology: &Topology,
         digits: Digits,
         rules: Rules,
         tolerance: Tolerance,
         kept: &Kept,
     ) -> Option<Self> {
-        let shares = shares_beside(topology, digits, rules, kept)?;
+        let shares = shares_keeping(topology, digits, rules, kept)?;
         // A held service that is down has a share, but its replicas are in no band.
         let share_of = |service: &Service| {
             if domains::is_available(service) { shares[service.address()] } else { Exact::ZERO }

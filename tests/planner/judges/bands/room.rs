@@ -34,7 +34,7 @@ impl<'a> Room<'a> {
     }
 
     /// The room if held services have exactly their loads.
-    pub(super) fn beside(self, kept: &Kept) -> Self {
+    pub(super) fn keeping(self, kept: &Kept) -> Self {
         Self { kept: kept.clone(), ..self }
     }
 

@@ -24,11 +24,11 @@ pub(crate) fn shares(
     digits: Digits,
     rules: Rules,
 ) -> Option<BTreeMap<&str, Exact>> {
-    shares_beside(topology, digits, rules, &Kept::default())
+    shares_keeping(topology, digits, rules, &Kept::default())
 }
 
 /// The share of each available or held service, for a plan that leaves some replicas in place.
-pub(crate) fn shares_beside<'a>(
+pub(crate) fn shares_keeping<'a>(
     topology: &'a Topology,
     digits: Digits,
     rules: Rules,
@@ -61,7 +61,7 @@ fn shares_under<'a>(
         return None;
     }
     let is_roomy = room.is_enough(topology.services());
-    let mut room = room.beside(kept);
+    let mut room = room.keeping(kept);
     let available = room.members(topology.services());
     if !kept.held.is_empty() {
         let held: usize = kept.held.values().sum();
@@ -318,7 +318,7 @@ mod tests {
         let rules = notation::rules(3, 1);
         let share_of_a = |absent| {
             let kept = Kept { absent, ..Kept::default() };
-            Some(shares_beside(&topology, digits(1), rules, &kept)?["a"])
+            Some(shares_keeping(&topology, digits(1), rules, &kept)?["a"])
         };
         // The two services have room for 32 of the 48 replicas.
         assert_eq!(share_of_a(0), None);
@@ -333,7 +333,7 @@ mod tests {
         let rules = notation::rules(2, 1).level(Level::Rack);
         let shares = |load| {
             let kept = Kept { held: [("a".to_owned(), load)].into(), ..Kept::default() };
-            shares_beside(&topology, digits(1), rules, &kept).unwrap().into_values().collect_vec()
+            shares_keeping(&topology, digits(1), rules, &kept).unwrap().into_values().collect_vec()
         };
         assert_eq!(shares(14), [14, 0, 9, 9].map(Exact::whole));
         assert_eq!(shares(2), [6, 26, 32, 32].map(|thirds| Exact::new(thirds, 3)));

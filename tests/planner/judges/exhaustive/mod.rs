@@ -26,8 +26,8 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     if has_floors(&kept, topology, instance) && !(held.is_empty() && held_bases.is_empty()) {
         return None;
     }
-    let caps = Caps::beside(topology, before.digits(), *rules, [], &kept);
-    let bands = Bands::beside(topology, before.digits(), *rules, *tolerance, &kept)?;
+    let caps = Caps::keeping(topology, before.digits(), *rules, [], &kept);
+    let bands = Bands::keeping(topology, before.digits(), *rules, *tolerance, &kept)?;
 
     let is_open = |service: &Service| !held.contains(&service.address());
     let keeps = |base: Base, name: &str| held.contains(&name) || held_bases.contains(&base);
@@ -74,7 +74,7 @@ fn best_decommission(
     if has_floors(&kept, &remaining, instance) {
         return Decommission::TooMuchToTry;
     }
-    let caps = Caps::beside(&remaining, before.digits(), *rules, [], &kept);
+    let caps = Caps::keeping(&remaining, before.digits(), *rules, [], &kept);
 
     let is_open = |service: &Service| !leaving.contains(&service.address());
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
@@ -82,7 +82,7 @@ fn best_decommission(
     let Some(choices) = Choices::new(before, &caps, is_open, keeps) else {
         return Decommission::TooMuchToTry;
     };
-    let Some(bands) = Bands::beside(&remaining, before.digits(), *rules, *tolerance, &kept) else {
+    let Some(bands) = Bands::keeping(&remaining, before.digits(), *rules, *tolerance, &kept) else {
         return Decommission::Impossible;
     };
 
@@ -143,7 +143,7 @@ fn the_oracle_finds_the_best_rebalance_under_restrictions() {
 }
 
 #[test]
-fn the_search_and_the_oracle_allow_an_extra_replica_beside_one_that_is_held_and_down() {
+fn the_search_and_the_oracle_allow_an_extra_replica_with_one_that_is_held_and_down() {
     let topology = notation::topology("a=s.r0.h.v*2!down b=s.r1.h.v*3");
     let instance = Instance::new(topology, notation::mapping(0, ": a b"), notation::rules(1, 1));
     let Instance { topology, mapping, rules, tolerance, .. } = &instance;

@@ -54,11 +54,11 @@ impl<'a> Caps<'a> {
         rules: Rules,
         drained: impl IntoIterator<Item = &'n str>,
     ) -> Self {
-        Self::beside(topology, digits, rules, drained, &Kept::default())
+        Self::keeping(topology, digits, rules, drained, &Kept::default())
     }
 
     /// The caps for a plan that drains some services, and leaves some replicas in place.
-    pub(crate) fn beside<'n>(
+    pub(crate) fn keeping<'n>(
         topology: &'a Topology,
         digits: Digits,
         rules: Rules,
@@ -84,7 +84,7 @@ impl<'a> Caps<'a> {
         if !rules.is_spread() {
             return caps;
         }
-        let Some(shares) = bands::shares_beside(&remaining, digits, rules, kept) else {
+        let Some(shares) = bands::shares_keeping(&remaining, digits, rules, kept) else {
             return caps;
         };
         let services = topology.services().iter().collect_vec();

@@ -22,7 +22,7 @@ impl Floors {
         if bare.is_empty() || kept.drops_floors {
             return found;
         }
-        let Some(shares) = bands::shares_beside(topology, digits, rules, kept) else {
+        let Some(shares) = bands::shares_keeping(topology, digits, rules, kept) else {
             return found;
         };
         for (level, cap) in bare {

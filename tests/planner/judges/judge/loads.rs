@@ -46,19 +46,19 @@ pub(crate) fn distance_from_bands(
     rules: Rules,
     tolerance: Tolerance,
 ) -> Distance {
-    distance_beside(mapping, topology, rules, tolerance, &Kept::default())
+    distance_keeping(mapping, topology, rules, tolerance, &Kept::default())
 }
 
 /// The distance after a plan that leaves some replicas in place.
 #[track_caller]
-pub(crate) fn distance_beside(
+pub(crate) fn distance_keeping(
     mapping: &PrefixMapping,
     topology: &Topology,
     rules: Rules,
     tolerance: Tolerance,
     kept: &Kept,
 ) -> Distance {
-    let bands = Bands::beside(topology, mapping.digits(), rules, tolerance, kept);
+    let bands = Bands::keeping(topology, mapping.digits(), rules, tolerance, kept);
     bands.expect("satisfiable rules").distance(&loads(mapping, topology))
 }
 

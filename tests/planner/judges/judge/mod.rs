@@ -11,7 +11,7 @@ use meta0::{Base, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
 pub(crate) use self::caps::{Caps, Rule, crowded_by};
 pub(crate) use self::floors::Floors;
 pub(crate) use self::loads::{
-    assert_max_loads_kept, distance_beside, distance_from_bands, has_down, has_max_loads,
+    assert_max_loads_kept, distance_from_bands, distance_keeping, has_down, has_max_loads,
     lacks_room, loads, moves_between, overload,
 };
 pub(crate) use self::standing::Standing;

@@ -130,8 +130,8 @@ impl Rebalance<'_> {
         let given = (self.rules, self.tolerance);
         let mut kept = bands::Kept::rebalance(before, topology, given, &held, held_bases);
         kept.drops_floors = drops_floors;
-        let bands = Bands::beside(topology, before.digits(), self.rules, self.tolerance, &kept)?;
-        let caps = Caps::beside(topology, before.digits(), self.rules, [], &kept);
+        let bands = Bands::keeping(topology, before.digits(), self.rules, self.tolerance, &kept)?;
+        let caps = Caps::keeping(topology, before.digits(), self.rules, [], &kept);
 
         // All other replicas are placed anew. A replica that returns to its service is no move.
         let keeps = |base: Base, name: &str| held_bases.contains(&base) || held.contains(name);
@@ -160,7 +160,7 @@ impl Rebalance<'_> {
     }
 }
 
-/// The number of replicas that a base needs beside its `kept` ones.
+/// The number of replicas that a base needs in addition to its `kept` ones.
 ///
 /// The base gets more replicas than the rules want if it would otherwise lose a replica that is up
 /// for one that is held and down.
@@ -221,8 +221,8 @@ pub(crate) fn least_decommission(
         None => domains::drained(topology, services.iter().copied()),
     };
     let kept = &bands::Kept::decommission(mapping, topology, (rules, tolerance), services, bases);
-    let bands = Bands::beside(&remaining, before.digits(), rules, tolerance, kept)?;
-    let caps = Caps::beside(&remaining, before.digits(), rules, [], kept);
+    let bands = Bands::keeping(&remaining, before.digits(), rules, tolerance, kept)?;
+    let caps = Caps::keeping(&remaining, before.digits(), rules, [], kept);
 
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
     let keeps = |base: Base, name: &str| !leaving.contains(name) || !is_selected(base);

@@ -65,7 +65,7 @@ pub(super) struct BaseTask<'a> {
     pub(super) kept: BTreeSet<&'a str>,
     /// The known services that have the base before the plan.
     holders: Vec<ServiceIndex>,
-    /// The number of replicas to place, beside the kept ones.
+    /// The number of replicas to place, in addition to the kept ones.
     pub(super) wanted: usize,
     /// The rules that the base may go on breaking: a domain may keep as many replicas as it had.
     pub(super) waived: BTreeSet<Rule>,

@@ -25,16 +25,16 @@ pub(super) struct EvenCaps<'a> {
 
 impl<'a> EvenCaps<'a> {
     pub(super) fn new(topology: &'a Topology, digits: Digits, rules: Rules) -> Self {
-        Self::beside(topology, digits, rules, &Kept::default())
+        Self::keeping(topology, digits, rules, &Kept::default())
     }
 
-    pub(super) fn beside(
+    pub(super) fn keeping(
         topology: &'a Topology,
         digits: Digits,
         rules: Rules,
         kept: &Kept,
     ) -> Self {
-        let shares = bands::shares_beside(topology, digits, rules, kept).unwrap();
+        let shares = bands::shares_keeping(topology, digits, rules, kept).unwrap();
         let of_rules = Caps::new(topology, digits, rules.spread(false));
         let mut caps = BTreeMap::new();
         for level in Level::ALL {

@@ -345,7 +345,7 @@ fn kill_unnoticed(lab: &Lab, service: &'static str) {
 }
 
 #[test]
-fn a_restart_is_not_approved_beside_a_killed_service_that_is_listed_as_up() {
+fn a_restart_is_not_approved_with_a_killed_service_that_is_listed_as_up() {
     let lab = Lab::new();
     lab.stdout("lose b:1 --temporary", 0);
     kill_unnoticed(&lab, "a:1");
@@ -385,7 +385,7 @@ fn the_old_addresses_that_meta0_services_store_block_no_run() {
 }
 
 #[test]
-fn beside_a_file_of_services_the_namespace_says_what_is_down() {
+fn with_a_file_of_services_the_namespace_says_what_is_down() {
     let lab = Lab::new();
     lab.server.namespace().stop("a:1");
     let down = |mapping: &str| {

@@ -123,7 +123,7 @@ fn a_plan_and_its_links_have_one_journal_and_lock() {
 }
 
 #[test]
-fn a_journal_beside_a_link_is_noticed_and_taken_over() {
+fn a_journal_next_to_a_link_is_noticed_and_taken_over() {
     let lab = Lab::growing();
     lab.report("--wave 1", 0);
     lab.write("plan.json.journal", &lab.read("plan.json.journal").replace("clean", "begun"));

@@ -1,4 +1,4 @@
-//! A run beside the proxies that the conscience lists.
+//! A run and the proxies that the conscience lists.
 
 use super::Lab;
 use crate::namespace::{Fate, Reply};
@@ -14,7 +14,7 @@ fn listing(is_second_up: bool) -> (Lab, [String; 2]) {
 }
 
 #[test]
-fn a_run_does_not_start_beside_an_unnamed_proxy_and_its_hint_works() {
+fn a_run_does_not_start_with_an_unnamed_proxy_and_its_hint_works() {
     let (lab, [first, second]) = listing(true);
 
     let error = complaint(&mut lab.meta0(&format!("plan run plan.json --yes --proxy {first}")), 2);

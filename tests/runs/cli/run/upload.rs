@@ -112,7 +112,7 @@ fn only_listed_addresses_are_uploaded() {
     upload("10.0.1.2:1").assert().code(0);
 }
 
-/// Asserts that the service `10.0.1.2:1` may be in a first mapping only beside another one.
+/// Asserts that the service `10.0.1.2:1` may be in a first mapping only together with another one.
 fn assert_upload_needs_a_peer(lab: &Lab) {
     lab.write("sheet.csv", "address,location\n10.0.1.1:1,h1.d\n10.0.1.2:1,h2.d\n");
     let upload = "bootstrap --upload --services sheet.csv";

@@ -25,7 +25,7 @@ impl RuleArgs {
     }
 
     /// Fetches the services and the mapping from the namespace, if one is named. An input is
-    /// skipped if the command doesn't need it (`None`), or if it already has a file. Beside a
+    /// skipped if the command doesn't need it (`None`), or if it already has a file. With a
     /// file of services and its own mapping, the namespace gives their states.
     pub(crate) fn fetch(
         &mut self,

@@ -18,7 +18,7 @@ const SKIPPED: [&str; 2] = ["tmp", "lost+found"];
 /// The folder to which the crawler of OpenIO moves stray files. No service reads them there.
 const ORPHANS: &str = "orphans";
 
-/// The endings of the journals beside a database.
+/// The endings of the journals of a database.
 const JOURNALS: [&str; 3] = [".meta2-journal", ".meta2-wal", ".meta2-shm"];
 
 /// The ending that a service adds to a damaged file.

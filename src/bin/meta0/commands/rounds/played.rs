@@ -80,7 +80,7 @@ pub(super) fn play(
         where_to_buy: Vec::new(),
     };
     for (place, (round, file)) in rounds.iter().zip(files).enumerate() {
-        // Beside a staged folder, a signal doesn't end the program by itself.
+        // While a folder is staged, a signal doesn't end the program by itself.
         fail_if_interrupted()?;
         let name = file.title(place);
         let failed = |error| Failure::because(&name, &error);

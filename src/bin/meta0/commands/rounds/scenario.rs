@@ -91,7 +91,7 @@ pub(crate) fn run(args: &ScenarioArgs) -> Result<Verdict, Failure> {
     played.add_room(Snapshot::new("", &first_check, (first.mapping(), first.topology())), end);
 
     let added: Vec<_> = files.into_iter().flat_map(|round| round.add).collect();
-    let slips = Drawback::of_locations_beside(scenario.mapping(), scenario.topology(), &[]);
+    let slips = Drawback::of_locations_with(scenario.mapping(), scenario.topology(), &[]);
     let added = rules.planned(scenario.topology(), &added)?;
     warnings.splice(..0, location_warnings(&slips, scenario.topology(), &added));
     warnings.extend(location_notes(&slips, scenario.topology()));

@@ -208,7 +208,7 @@ impl Columns {
         Ok(columns)
     }
 
-    /// Keeps the columns that are parts of a location. Beside `--location-from-address`, a synonym
+    /// Keeps the columns that are parts of a location. With `--location-from-address`, a synonym
     /// counts only with another part.
     fn choose_parts(&mut self, names: &[String], without_location: MissingLocation) {
         // The `Volume` of `openio` is a path.

@@ -20,7 +20,7 @@ use self::grammar::Reader;
 use self::sheet::Sheet;
 use crate::text::note::Note;
 
-/// What is known of a list of rows besides its services.
+/// What is known of a list of rows apart from its services.
 #[derive(Default)]
 pub(crate) struct Facts {
     /// The findings about lines and columns.

@@ -64,7 +64,7 @@ impl Picture {
     }
 }
 
-/// What a picture shows besides the loads.
+/// What a picture shows apart from the loads.
 #[derive(Clone, Copy)]
 struct Marks<'a> {
     effects: &'a LossEffects,

@@ -127,7 +127,9 @@ pub(crate) struct RunArgs {
 
 pub(super) fn run(args: &RunArgs) -> Result<Verdict, Failure> {
     if args.plan.as_os_str() == "-" {
-        return Err(Failure::new("the plan has to be a file: its journal is written beside it"));
+        return Err(Failure::new(
+            "the plan has to be a file: its journal is written into the same folder",
+        ));
     }
     let file = Input::File(args.plan.clone());
     let plan = file.read_plan()?;

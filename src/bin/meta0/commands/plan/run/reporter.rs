@@ -118,7 +118,7 @@ impl Reporter<'_> {
         }
     }
 
-    /// How to turn the cache of some services off. A restart beside a dead host would cost quorums.
+    /// How to turn the cache of some services off. A restart while a host is dead would cost quorums.
     ///
     /// The setting only stops new entries, and the old ones never expire. So a flush has to follow.
     fn cache_hints(&self, services: &[String]) -> [String; 4] {

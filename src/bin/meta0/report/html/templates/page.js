@@ -13,7 +13,7 @@ for (const drawing of document.querySelectorAll('.cluster .drawing')) {
   const said = new Map();
   for (const title of [...drawing.querySelectorAll('g > title')]) {
     said.set(title.parentNode, title.textContent);
-    // A browser would show it beside.
+    // A browser would show it a second time.
     title.remove();
   }
   const inside = (parent) => [...parent.children].filter((child) => said.has(child));
