@@ -12,8 +12,11 @@ use crate::util::plural;
 /// note if it is no larger than in the `present` mapping.
 pub(super) fn of_advice(present: &Exposure, old: &Review, new: &Review) -> Vec<Drawback> {
     let decline = Decline::new(&old.exposure, new.state());
-    let mut risks =
-        without_implied(loss_warnings(&decline, Baseline::WithoutAdvice), &new.exposure);
+    // The exposure of a check counts the services that are down as up.
+    let has_outage = old.wish.is_check() && replicas_down(&old.safety.check_after) > 0;
+    let baseline =
+        if has_outage { Baseline::BeforeOutage { now: None } } else { Baseline::WithoutAdvice };
+    let mut risks = without_implied(loss_warnings(&decline, baseline), &new.exposure);
     for risk in &mut risks {
         if let Some(LossKind { level, harm, domains: 1 }) = risk.loss
             && new.exposure.harmed(level, harm, None) <= present.harmed(level, harm, None)

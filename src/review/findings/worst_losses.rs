@@ -5,9 +5,9 @@ use crate::impact::{DomainsLost, Harm, WorstOptions};
 use crate::mapping::PrefixMapping;
 use crate::review::case::Case;
 use crate::review::drawback::LossKind;
-use crate::review::guards::{Exposure, SEARCH_STEPS, WorstLoss};
+use crate::review::guards::{Baseline, Exposure, SEARCH_STEPS, WorstLoss};
 use crate::review::{Concern, Drawback, Review};
-use crate::util::{Shown, plural};
+use crate::util::{Shown, grouped, plural};
 
 impl Case<'_> {
     /// Notes about the worst losses that no other drawback names.
@@ -31,9 +31,16 @@ impl Case<'_> {
             Harm::WithoutQuorum => Concern::WorstLoss,
         };
         let has_comparison = !self.wish.is_bootstrap() && loss.bases != loss.before;
+        let baseline =
+            || self.baseline(LossKind::single(loss.level, loss.harm), Some(&loss.domain), review);
         let text = if has_comparison {
-            let kind = LossKind::single(loss.level, loss.harm);
-            loss.sentence(self.baseline(kind, Some(&loss.domain), review))
+            loss.sentence(baseline())
+        } else if self.wish.is_check()
+            && let Baseline::BeforeOutage { now: Some(now) } = baseline()
+            && now > loss.bases
+        {
+            let now = WorstLoss { bases: now, ..loss.clone() }.effect();
+            format!("{now} now ({} before the outage)", grouped(loss.bases))
         } else {
             loss.effect()
         };

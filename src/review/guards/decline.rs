@@ -41,17 +41,22 @@ pub(crate) enum Baseline {
 }
 
 impl Baseline {
-    /// The end of a sentence, with the number of bases that the baseline has.
-    fn comparison(self, bases: u32) -> String {
+    /// A sentence about a loss that harms `after` bases, and `before` in the baseline. `words` puts the
+    /// comparison in its place, with the space before it.
+    fn sentence(self, after: u64, before: u32, words: impl Fn(&str) -> String) -> String {
         let count = |bases: u32| if bases == 0 { "none".to_owned() } else { grouped(bases) };
-        let bases = count(bases);
+        let earlier = count(before);
         match self {
-            Self::Before => format!("({bases} before)"),
-            Self::BeforeOutage { now: None } => format!("({bases} before the outage)"),
-            Self::BeforeOutage { now: Some(now) } => {
-                format!("({} now, {bases} before the outage)", count(now))
+            Self::Before => words(&format!(" ({earlier} before)")),
+            Self::BeforeOutage { now: None } => words(&format!(" ({earlier} before the outage)")),
+            // The outage has caused this loss, and the plan can't end it.
+            Self::BeforeOutage { now: Some(now) } if after == u64::from(now) && before < now => {
+                format!("until the failed services are back or new ones join, {}", words(""))
             }
-            Self::WithoutAdvice => format!("instead of {bases}"),
+            Self::BeforeOutage { now: Some(now) } => {
+                words(&format!(" ({} without this plan, {earlier} before the outage)", count(now)))
+            }
+            Self::WithoutAdvice => words(&format!(" instead of {earlier}")),
         }
     }
 }
@@ -396,8 +401,9 @@ impl ToleranceDrop {
                 format!(", the worst of {}", plural(count, &noun))
             }
         };
-        let comparison = baseline.comparison(0);
-        format!("the loss of {lost} would stop {at_least}{bases} {comparison}{others}")
+        baseline.sentence(self.smallest.bases.into(), 0, |comparison| {
+            format!("the loss of {lost} would stop {at_least}{bases}{comparison}{others}")
+        })
     }
 }
 
@@ -433,11 +439,12 @@ impl Confined {
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
         let bases = plural(self.bases, "base");
-        let comparison = baseline.comparison(0);
-        format!(
-            "{bases} {comparison} would have all replicas in {}, whose loss destroys data",
-            self.lost()
-        )
+        let lost = self.lost();
+        baseline.sentence(self.bases, 0, |comparison| {
+            format!(
+                "{bases}{comparison} would have all replicas in {lost}, whose loss destroys data"
+            )
+        })
     }
 }
 
@@ -478,7 +485,7 @@ impl WorstLoss {
     }
 
     pub(crate) fn sentence(&self, baseline: Baseline) -> String {
-        format!("{} {}", self.effect(), baseline.comparison(self.before))
+        baseline.sentence(self.bases.into(), self.before, |comparison| self.effect() + comparison)
     }
 }
 

@@ -41,8 +41,7 @@ fn assert_warns(hosts: &str, options: &str, loss: &str) {
 
 #[test]
 fn a_repair_is_refused_if_a_loss_stops_more_than_twice_as_many_bases() {
-    let first_line =
-        "OK, BUT the loss of rack x would stop 128 bases (224 now, 32 before the outage)";
+    let first_line = "OK, BUT the loss of rack x would stop 128 bases (224 without this plan, 32 before the outage)";
     for command in ["rebalance --strict", "decommission z --strict"] {
         let text = report(THREE_RACKS, &format!("{command} --down z"), 1);
         assert_eq!(text.lines().next(), Some(first_line), "{command}");
@@ -66,7 +65,7 @@ fn a_scenario_has_the_larger_loss_of_a_repair_in_its_first_line() {
 #[test]
 fn a_repair_passes_if_a_loss_stops_twice_as_many_bases() {
     let text = report("x1 x2 y1 y2", "rebalance --strict --down x1", 0);
-    assert!(text.contains("would stop 256 bases (256 now, 128 before the outage)"), "{text}");
+    assert!(text.contains("new ones join, the loss of rack y would stop 256 bases\n"), "{text}");
 }
 
 #[test]
@@ -81,26 +80,49 @@ fn a_somewhat_larger_loss_is_a_note_of_the_short_report() {
 
 #[test]
 fn a_repair_is_refused_if_a_loss_destroys_more_bases_than_before_the_outage() {
-    let loss = "x would destroy 256 bases (256 now, 102 before the outage)";
-    assert_warns("x1 x2 x3 x4 y1", "--down y1", loss);
+    let text = report("x1 x2 x3 x4 y1", "rebalance --strict --down y1", 1);
+    let warning = "\nwarning: until the failed services are back or new ones join, the loss of rack x \
+                   would destroy 256 bases\n";
+    assert!(text.contains(warning), "{text}");
+}
+
+/// A third rack joins while a host is down.
+#[test]
+fn each_figure_for_now_counts_the_services_that_are_down() {
+    let hosts = "x1 x2 y1 y2";
+    let stopped = |rack: &str| {
+        let loss = report(hosts, &format!("lose {rack} --down x1 --format json"), 1);
+        let loss: serde_json::Value = serde_json::from_str(&loss).unwrap();
+        loss["meanwhile"]["breaches"]["without_quorum"].as_u64().unwrap()
+    };
+    let worst = stopped("x").max(stopped("y"));
+    assert!(worst > 128, "{worst}");
+
+    let plan = report(hosts, "rebalance --down x1 --add z.z{1,2}.d --at-most rack=1", 0);
+    assert!(
+        plan.contains(&format!("safer: the loss of one rack can stop {worst} bases now")),
+        "{plan}"
+    );
+    let check = report("x1 x2 y1 y2 y3", "check --down y1 --all", 1);
+    assert!(check.contains(" bases now (") && check.contains(" before the outage)"), "{check}");
 }
 
 #[test]
 fn a_repair_that_shifts_bases_between_two_racks_has_a_note() {
     let text = report("x1 x2 x3 x4 y1 y2", "rebalance --strict --down x1", 0);
-    let loss = "rack y would stop 51 bases (128 now, none before the outage)";
+    let loss = "rack y would stop 51 bases (128 without this plan, none before the outage)";
     assert!(text.contains(&format!("\nnote: the loss of {loss}\n")), "{text}");
 }
 
 #[test]
 fn a_repair_that_drains_a_running_host_is_refused() {
-    let loss = "y would stop 204 bases (224 now, 32 before the outage)";
+    let loss = "y would stop 204 bases (224 without this plan, 32 before the outage)";
     assert_warns(THREE_RACKS, "--down z --drain x1", loss);
 }
 
 #[test]
 fn a_repair_that_begins_to_drain_a_running_host_is_refused() {
-    let loss = "y would stop 203 bases (224 now, 32 before the outage)";
+    let loss = "y would stop 203 bases (224 without this plan, 32 before the outage)";
     assert_warns(THREE_RACKS, "--down z --drain x1 --max-moves 220", loss);
 }
 

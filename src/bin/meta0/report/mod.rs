@@ -34,7 +34,7 @@ pub(crate) use self::price::load_change;
 pub(crate) use self::review::ReviewKeys;
 pub(crate) use self::room::{Mention, RoomChange, room_figure};
 pub(crate) use self::sentences::{
-    Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text,
+    Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text, worst_harm,
 };
 pub(crate) use self::summary::{Fact, Medium};
 pub(crate) use self::table::{Cell, Table};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use meta0::questions::{DomainsLost, WorstOptions};
+use meta0::questions::{DomainsLost, Harm, WorstOptions};
 use meta0::reports::{Band, BreachKind, ServiceLoad, Spread};
 use meta0::{CheckReport, Level, Plan, Rules, Service, Tolerance, Topology};
 use serde::Serialize;
@@ -191,10 +191,19 @@ fn why_nothing_is_survived(state: &CheckReport) -> String {
     }
 }
 
+pub(super) fn has_replicas_down(state: &CheckReport) -> bool {
+    state.loads().iter().any(|load| !load.up && load.load > 0)
+}
+
+/// The number of further bases that the worst loss of one domain harms, with the services that are down.
+pub(crate) fn worst_harm((mapping, cluster): Placement<'_>, level: Level, harm: Harm) -> u32 {
+    let options = WorstOptions::new(level, 1).harm(harm).examples(1);
+    mapping.worst_losses(cluster, &options).worst().first().map_or(0, DomainsLost::hurt)
+}
+
 /// How many bases losses can destroy, and which losses leave every base a replica: a line for each.
 pub(crate) fn kept_data(spread: &Spread, state: &CheckReport, topology: &Topology) -> Vec<String> {
-    let are_all_replicas_up = state.loads().iter().all(|load| load.up || load.load == 0);
-    let replicas = if are_all_replicas_up { "all replicas" } else { "all running replicas" };
+    let replicas = if has_replicas_down(state) { "all running replicas" } else { "all replicas" };
 
     let mut safe_levels = Vec::new();
     let mut confined_phrases = Vec::new();

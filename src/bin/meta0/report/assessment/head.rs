@@ -7,7 +7,7 @@ use meta0::review::{self, Concern, Drawback, Relevance, WorstLoss};
 
 use super::Assessment;
 use crate::notes::plan::first_line_text;
-use crate::report::sentences::proof_text;
+use crate::report::sentences::{has_replicas_down, proof_text, worst_harm};
 use crate::text::note::{About, Note};
 use crate::text::words::{escaped, first_n, fitting, plural};
 
@@ -59,9 +59,19 @@ impl Assessment<'_> {
     pub(super) fn gain_line(&self) -> Option<String> {
         let WorstLoss { level, harm, before, .. } = self.review.safety.prevented.as_ref()?;
         let verb = if *harm == Harm::Dead { "destroy" } else { "stop" };
-        let bases = plural(*before, "base");
+        let harm_in = |count: u32| format!("{verb} {}", plural(count, "base"));
+
+        // The review counts the services that are down as up.
+        let start = self.before.filter(|start| has_replicas_down(start.check));
+        let now = start.map_or(*before, |start| worst_harm(start.placement, *level, *harm));
+        let risk = match now {
+            0 => format!("could {} before the outage", harm_in(*before)),
+            _ => format!("can {} now", harm_in(now)),
+        };
+        let condition =
+            if has_replicas_down(self.subject.check) { ", once all services are up" } else { "" };
         Some(format!(
-            "safer: the loss of one {level} can {verb} {bases} now, and none after this plan\n"
+            "safer: the loss of one {level} {risk}, and none after this plan{condition}\n"
         ))
     }
 

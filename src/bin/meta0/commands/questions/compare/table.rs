@@ -1,13 +1,13 @@
 //! The table of `meta0 compare`: a column for the current mapping, and for each plan.
 
-use meta0::questions::{Comparison, DomainsLost, Harm, Outlook, WorstOptions};
+use meta0::questions::{Comparison, Harm, Outlook};
 use meta0::reports::Band;
 use meta0::{CheckReport, Level, Plan, PrefixMapping, Topology};
 use serde::Serialize;
 
 use crate::cluster::topology::named_levels;
 use crate::input::Placement;
-use crate::report::{Cell, Section, Table};
+use crate::report::{Cell, Section, Table, worst_harm};
 
 /// The number of bases that the worst loss of one domain destroys, in the mapping of each column.
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -29,10 +29,8 @@ impl Destroyed {
 
         let mut losses = Vec::new();
         for level in named_levels(cluster).filter(|&level| cluster.domains(level).len() > 1) {
-            let options = WorstOptions::new(level, 1).harm(Harm::Dead).examples(1);
-            let destroyed = |mapping: &PrefixMapping| {
-                mapping.worst_losses(cluster, &options).worst().first().map_or(0, DomainsLost::hurt)
-            };
+            let destroyed =
+                |mapping: &PrefixMapping| worst_harm((mapping, cluster), level, Harm::Dead);
             let loss = Self {
                 level,
                 now: destroyed(mapping),
