@@ -13,7 +13,7 @@ use crate::util::{grouped, padded, serialize_object};
 /// equally large. It counts
 /// each replica, so compare different numbers of replicas by their [`room`](Self::room).
 ///
-/// Prints as `4 of 10 TB`, or as `40% of the space` without a [unit](Topology::weight_unit).
+/// Prints as `4 of 10 TB` in a unit that fits, or as `40% of the space` without a [unit](Topology::weight_unit).
 /// Serializes as an object with the numbers `usable`, `total`, `percent` and `room`, and with `unit`.
 ///
 /// # Examples
@@ -31,7 +31,7 @@ use crate::util::{grouped, padded, serialize_object};
 /// let report = mapping.check(&cluster, &CheckOptions::new(rules));
 /// let space = report.usable_space(&cluster).unwrap();
 /// assert_eq!(space.to_string(), "4 of 10 TB");
-/// assert_eq!(space.summary(None), "room for 2 TB of data; 4 of 10 TB usable");
+/// assert_eq!(space.summary(None), "room for 2 TB of data; 60% of the disk space can't be used");
 /// # Ok::<(), meta0::AnyError>(())
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -107,28 +107,49 @@ impl UsableSpace {
     }
 
     /// The line of a report, with the room of an earlier state if there is one:
-    /// `room for 8.62 TB of data (before: 3.36); 25.9 of 37 TB usable`.
+    /// `room for 8.62 TB of data (before: 960 GB); 30% of the disk space can't be used`.
     #[must_use]
     pub fn summary(&self, before: Option<&Self>) -> String {
-        format!("{}; {self} usable{}", self.room_since(before), self.assumption())
+        let unusable = self.unusable_text().map_or_default(|unusable| format!("; {unusable}"));
+        format!("{}{unusable}{}", self.room_since(before), self.assumption())
     }
 
-    /// The first half of the [summary](Self::summary): `room for 8.62 TB of data (before: 3.36)`.
+    /// The first half of the [summary](Self::summary): `room for 8.62 TB of data (before: 960 GB)`.
     #[must_use]
     pub fn room_since(&self, before: Option<&Self>) -> String {
-        let earlier = before.map(|before| format!(" (before: {})", figure(before.room)));
-        self.room_text() + &earlier.unwrap_or_default()
+        match before.map(Self::room_size) {
+            None => self.room_text(),
+            Some(earlier) if earlier == self.room_size() => self.room_text() + ", as before",
+            Some(earlier) => format!("{} (before: {earlier})", self.room_text()),
+        }
+    }
+
+    /// The room for data with three digits, and with a fitting unit if the weights have one: `8.62 TB`.
+    #[must_use]
+    pub fn room_size(&self) -> String {
+        let (factor, unit) = self.scale(self.room);
+        figure(self.room, factor) + &unit
     }
 
     /// `room for 8 TB of data`.
     pub(crate) fn room_text(&self) -> String {
-        let room = figure(self.room);
-        if let Some(unit) = self.unit {
-            return format!("room for {room} {unit} of data");
+        let room = self.room_size();
+        if self.unit.is_some() {
+            return format!("room for {room} of data");
         }
         let unit = if self.has_sizes { "weight unit" } else { "disk" };
         let ending = if room == "1" { "" } else { "s" };
         format!("room for {room} {unit}{ending} of data")
+    }
+
+    /// `30% of the disk space can't be used`. `None` if that rounds to nothing.
+    pub(crate) fn unusable_text(&self) -> Option<String> {
+        let part = match self.percent.plus(Ratio::new(1, 2)).floor() {
+            100.. => return None,
+            0 => "over 99".to_owned(),
+            usable => (100 - usable).to_string(),
+        };
+        Some(format!("{part}% of the disk space can't be used"))
     }
 
     /// The end of a sentence about this space. Disks can differ although no weight says so.
@@ -136,30 +157,37 @@ impl UsableSpace {
         if self.has_sizes { "" } else { " if all disks are equal" }
     }
 
-    /// The usable part alone: `30`, or `48%`.
-    fn part(&self) -> String {
-        if self.unit.is_some() { figure(self.usable) } else { figure(self.percent) + "%" }
+    /// The factor that converts a size to its fitting unit, and this unit with a space before it.
+    fn scale(&self, size: Ratio) -> (Ratio, String) {
+        match self.unit.and_then(Unit::named) {
+            Some(unit) => {
+                let (factor, fitting) = unit.fitting(size);
+                (factor, format!(" {}", fitting.name()))
+            }
+            None => (Ratio::whole(1), String::new()),
+        }
     }
 }
 
-/// A number with about three digits, or all those before its point.
-pub(crate) fn figure(number: Ratio) -> String {
+/// A product with three digits, or with all those before its point.
+fn figure(number: Ratio, factor: Ratio) -> String {
+    let number = number.scaled(factor);
     match number.floor() {
         0 => number.to_decimal(3),
         1..10 => number.to_decimal(2),
-        10..1000 => number.to_decimal(1),
+        10..100 => number.to_decimal(1),
         _ => grouped(number.plus(Ratio::new(1, 2)).floor()),
     }
 }
 
 impl fmt::Display for UsableSpace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.unit {
-            Some(unit) => {
-                padded(f, format_args!("{} of {} {unit}", self.part(), figure(self.total)))
-            }
-            None => padded(f, format_args!("{} of the space", self.part())),
+        let (factor, unit) = self.scale(self.total);
+        if unit.is_empty() {
+            return padded(f, format_args!("{}% of the space", figure(self.percent, factor)));
         }
+        let [usable, total] = [self.usable, self.total].map(|size| figure(size, factor));
+        padded(f, format_args!("{usable} of {total}{unit}"))
     }
 }
 
@@ -179,6 +207,18 @@ impl Serialize for UsableSpace {
 mod tests {
     use super::*;
     use crate::cluster::Service;
+
+    #[test]
+    fn a_size_has_three_digits_and_a_fitting_unit() {
+        let room = |size: &str| {
+            let disk = Service::new("a", "h.d".parse().unwrap()).with_size(size.parse().unwrap());
+            let cluster = Topology::new([disk]).unwrap();
+            let loads = [(cluster.find("a").unwrap(), 1)];
+            UsableSpace::new(&cluster, 1, loads.into_iter()).unwrap().room_size()
+        };
+        let sizes = ["374491 GB", "0.96 TB", "999.7 GB", "1536 TiB", "2500 PB", "0.5 MB"];
+        assert_eq!(sizes.map(room), ["374 TB", "960 GB", "1 TB", "1.5 PiB", "2,500 PB", "0.5 MB"]);
+    }
 
     #[test]
     fn a_change_of_room_has_words_only_if_the_figures_show_it() {

@@ -214,6 +214,14 @@ impl Ratio {
         }
     }
 
+    /// The product with a factor whose parts are below 2^32, for a text. It may be rounded.
+    pub(crate) fn scaled(self, factor: Self) -> Self {
+        // With at most 96 bits, both products fit.
+        let excess = (self.numerator | self.denominator).bit_width().saturating_sub(96);
+        let numerator = (self.numerator >> excess) * factor.numerator;
+        Self::wide(numerator, (self.denominator >> excess).max(1) * factor.denominator).reduced()
+    }
+
     /// The quotient. A `divisor` of 0 counts as 1.
     pub(crate) fn over(self, divisor: u64) -> Self {
         Self { denominator: self.denominator * u128::from(divisor.max(1)), ..self }.reduced()

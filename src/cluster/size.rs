@@ -8,6 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::decimal_weight::{DecimalWeight, DecimalWeightError, decimal_text};
+use super::ratio::Ratio;
 use crate::util::{Scalar, padded};
 
 /// The size of a disk, or a weight without a unit.
@@ -113,7 +114,7 @@ impl Unit {
         }
     }
 
-    fn named(name: &str) -> Option<Self> {
+    pub(crate) fn named(name: &str) -> Option<Self> {
         let (prefix, rest) = name.split_at_checked(1)?;
         let mut prefixes = (2..).zip(["M", "G", "T", "P"]);
         let (exponent, _) = prefixes.find(|(_, known)| known.eq_ignore_ascii_case(prefix))?;
@@ -178,6 +179,16 @@ impl Unit {
         let is_binary = self.base == Self::TIB.base;
         let names = if is_binary { ["MiB", "GiB", "TiB", "PiB"] } else { ["MB", "GB", "TB", "PB"] };
         names[self.exponent as usize - 2]
+    }
+
+    /// The unit in which a size of this unit has one to three digits before its point, as far as units
+    /// exist, and the factor that converts it.
+    pub(crate) fn fitting(self, size: Ratio) -> (Ratio, Self) {
+        let factor = |unit: Self| Ratio::wide(self.bytes(), unit.bytes()).reduced();
+        let mut units = (2..5).map(|exponent| Self { exponent, ..self });
+        let fitting = units.find(|&unit| size.scaled(factor(unit)) < Ratio::new(1999, 2));
+        let unit = fitting.unwrap_or(Self { exponent: 5, ..self });
+        (factor(unit), unit)
     }
 
     fn bytes(self) -> u128 {

@@ -222,6 +222,14 @@ pub struct FullDomain {
 }
 
 impl FullDomain {
+    /// `rack r1 already has every base`.
+    #[cfg(feature = "review")]
+    pub(crate) fn sentence(&self) -> String {
+        let Self { level, cap, .. } = self;
+        let replicas = if *cap == 1 { String::new() } else { format!("{cap} replicas of ") };
+        format!("{level} {} already has {replicas}every base", self.shown_name())
+    }
+
     /// The name for a list of domains in a message.
     fn shown_name(&self) -> impl fmt::Display {
         Shown(if self.name == UNNAMED { "unnamed" } else { &self.name })

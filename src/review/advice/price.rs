@@ -1,7 +1,6 @@
 //! What advice costs in moves, in loads and in room for data.
 
 use super::Advice;
-use crate::check::space::figure;
 use crate::check::{CheckReport, UsableSpace};
 use crate::plan::Plan;
 use crate::review::{Concern, Review};
@@ -123,11 +122,11 @@ fn larger_miss(loads: &str, old_miss: u64, new_miss: u64) -> Option<String> {
 }
 
 impl UsableSpace {
-    /// The words for this room compared with another: `room for 8 TB of data instead of 12`. `None` if the
+    /// The words for this room compared with another: `room for 8 TB of data instead of 12 TB`. `None` if the
     /// rounded figures are the same.
     pub(crate) fn room_instead_of(&self, other: &Self) -> Option<String> {
-        let other_room = figure(other.room);
-        (figure(self.room) != other_room)
+        let other_room = other.room_size();
+        (self.room_size() != other_room)
             .then(|| format!("{} instead of {other_room}", self.room_text()))
     }
 }

@@ -4,7 +4,7 @@ use super::purchase::best_purchase_first;
 use crate::check::highest::FullDomain;
 use crate::check::{CheckReport, HighestLoad, ServiceLoad, UsableSpace};
 use crate::cluster::{Digits, Level, Ratio, Service, ServiceIndex, Topology};
-use crate::placement::{RulesInForce, Shares};
+use crate::placement::{self, RulesInForce, Shares};
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 use crate::util::Shown;
@@ -199,26 +199,28 @@ impl Drawback {
         let best = Imbalance::new(cluster, digits, by_weight)?;
         let promise = best.improvement_on(&current, cluster.has_weights(), best.space);
         let full = full_domain(cluster, digits, by_weight, &best.shares, best.unintended.lowest);
-        let cause = match (&promise, full) {
-            (Some(_), _) => format!("equal loads on all {level}s give"),
-            (None, _) if current.is_due_to_max_loads(cluster, digits, rules) => {
-                "the maximum loads give".to_owned()
-            }
-            (None, Some(full)) => format!("{full} gives"),
-            (None, None) => "the rules give".to_owned(),
-        };
         let parts = current.parts(cluster, digits.count() as u64 * u64::from(rules.replicas()));
-        // Loads are whole numbers, so their figure differs a little from that of the shares.
-        let usable = match check.usable_space(cluster) {
-            Some(space) if current.is_reached_by(check, cluster) => format!("{space} usable"),
-            _ => format!("{} usable at fair shares", current.space),
+        let cause = match (&promise, full) {
+            (Some(_), _) => format!("equal loads on all {level}s give {parts}"),
+            (None, _) if current.is_due_to_max_loads(cluster, digits, rules) => {
+                format!("the maximum loads give {parts}")
+            }
+            (None, Some(full)) => format!("{full}, so the others get more"),
+            (None, None) => format!("the rules give {parts}"),
         };
+        // Loads are whole numbers, so their figure differs a little from that of the shares.
+        let (space, when) = match check.usable_space(cluster) {
+            Some(space) if current.is_reached_by(check, cluster) => (space, ""),
+            _ => (current.space, "with fair loads, "),
+        };
+        let unusable = space.unusable_text();
+        let unusable = unusable.map_or_default(|text| format!(", so {text}{}", space.assumption()));
 
         let highest = &current.highest;
         let domains = best_purchase_first(&highest.domains, cluster, digits, rules);
         let place = FullDomain::listed(&domains)?;
         let fills = if domains.len() == 1 { "fills" } else { "fill" };
-        let fact = format!("{place} {fills} up first, with {usable}{}", current.space.assumption());
+        let fact = format!("{when}{place} {fills} up first{unusable}");
         let names = [highest.service, current.unintended.lowest]
             .map(|service| cluster.at(service).address());
 
@@ -226,13 +228,12 @@ impl Drawback {
         if rules.to_rules().cluster_level().stated_cap(level) > rules.cap(level) {
             settings.push(Setting::level_caps([(level, Some(rules.cap(level)))]));
         }
-        let note =
-            Self::new(Concern::Load, fact).because(format!("{cause} {parts}")).with_names(names);
+        let note = Self::new(Concern::Load, fact).because(cause).with_names(names);
         Some(note.with_proposals(promise.map(|promise| Proposal::new(settings, promise))))
     }
 }
 
-/// The words for the cap that keeps a service from getting a larger share: `the cap rack=1`.
+/// The words for the domain whose cap keeps a service from getting a larger share.
 fn full_domain(
     cluster: &Topology,
     digits: Digits,
@@ -247,10 +248,11 @@ fn full_domain(
         if cap >= rules.replicas() || shares.domains(level)[domain] < capacity {
             return None;
         }
-        if cap < rules.bare_cap(level) {
-            return Some(format!("the cap {}={cap}", Shown(cluster.domains(level)[domain].name())));
-        }
-        Some(format!("the cap {level}={cap}"))
+        let name = cluster.domains(level)[domain].name().to_owned();
+        let key =
+            if cap < rules.bare_cap(level) { Shown(&name).to_string() } else { level.to_string() };
+        let full = placement::FullDomain { level, name, cap }.sentence();
+        Some(format!("{full} (the cap {key}={cap})"))
     })
 }
 

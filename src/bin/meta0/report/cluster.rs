@@ -62,7 +62,7 @@ impl<'a> Snapshot<'a> {
         let place = fullest.as_ref().and_then(|load| load.place.as_ref());
         let caption = match (self.space().map(|space| space.summary(None)), place) {
             (Some(space), Some(place)) => {
-                format!("{}: {space}, limited by {place}", self.caption)
+                format!("{}: {space}. The limit is {place}", self.caption)
             }
             (Some(space), None) if self.sized_space().is_some() => {
                 format!("{}: {space}", self.caption)

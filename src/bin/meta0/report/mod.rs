@@ -32,7 +32,7 @@ pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;
 pub(crate) use self::review::ReviewKeys;
-pub(crate) use self::room::{Mention, RoomChange, room_figure};
+pub(crate) use self::room::{Mention, RoomChange};
 pub(crate) use self::sentences::{
     Risk, kept_data, max_load_text, minimum, rules_lines, survived_losses, weights_text, worst_harm,
 };

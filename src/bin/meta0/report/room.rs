@@ -52,7 +52,7 @@ impl RoomChange {
             }
             Mention::Price => {
                 let before = before?;
-                let is_loss = after.room < before.room && room_figure(after) != room_figure(before);
+                let is_loss = after.room < before.room && after.room_size() != before.room_size();
                 // The usable space counts each replica, so a hint leaves it out.
                 let room = after.room_since(Some(&before));
                 let assumption = if after.has_sizes { "" } else { " if all disks are equal" };
@@ -60,9 +60,4 @@ impl RoomChange {
             }
         }
     }
-}
-
-/// The room for data without its unit, with about three digits.
-pub(crate) fn room_figure(space: UsableSpace) -> String {
-    space.room.to_decimal(if space.room.floor() < 10 { 2 } else { 1 })
 }

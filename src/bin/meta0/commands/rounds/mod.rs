@@ -7,6 +7,7 @@ pub(super) mod scenario;
 use std::cmp::Reverse;
 
 use meta0::CheckReport;
+use meta0::reports::UsableSpace;
 use meta0::review::{Concern, Drawback};
 
 use self::played::{PlayedRound, PlayedRounds, play};
@@ -16,9 +17,7 @@ use crate::failure::Failure;
 use crate::input::Placement;
 use crate::notes::plan::{first_line_text, plain_note};
 use crate::output::{Staged, StagedFolder};
-use crate::report::{
-    Cell, Fact, Report, RoomChange, Section, Snapshot, Table, Verdict, room_figure,
-};
+use crate::report::{Cell, Fact, Report, RoomChange, Section, Snapshot, Table, Verdict};
 use crate::text::note::{KEEP_OPTIONS, Note};
 use crate::text::selection::Detail;
 use crate::text::words::{escaped, fitting, plural, repeated_option};
@@ -82,7 +81,7 @@ impl PlayedRound {
             Cell::new(&self.name),
             Cell::new(self.moves),
             Cell::optional(self.lower_bound),
-            Cell::optional(self.space.map(room_figure)),
+            Cell::optional(self.space.as_ref().map(UsableSpace::room_size)),
             Cell::positive(self.dead).bad(),
             Cell::positive(self.without_quorum).bad(),
         ];
@@ -266,8 +265,8 @@ impl PlayedRounds {
         }
         let levels: Vec<_> = self.levels.iter().map(|level| format!("{level}s")).collect();
         let room = self.rounds.iter().find_map(|round| round.space).map(|space| {
-            let unit = space.unit.unwrap_or("weight units");
-            format!("room  the room for data after the round, in {unit}\n")
+            let unit = if space.unit.is_some() { "" } else { ", in weight units" };
+            format!("room  the room for data after the round{unit}\n")
         });
         format!(
             "{}\nminimum  a complete plan has at least this many moves\n{}\
