@@ -127,10 +127,7 @@ fn percent(part: u64, whole: u64) -> String {
 /// `emptied`.
 pub(crate) fn outlive_hint(count: usize, level: Level, emptied: &[String]) -> String {
     let command = format!("meta0 outlive {count} {level} {}", repeated_option("--drain", emptied));
-    format!(
-        "`{}` looks for changes with which no such loss stops a base{SAME_INPUT}",
-        command.trim_end()
-    )
+    format!("`{}` shows how to survive such a loss{SAME_INPUT}", command.trim_end())
 }
 
 /// The sentence about the worst loss.
@@ -203,11 +200,12 @@ fn percentiles_text(losses: &WorstLosses) -> Option<String> {
     percentiles.dedup_by_key(|percentile| percentile.bases);
     percentiles.retain(|percentile| percentile.bases > 0 && percentile.bases < losses.at_most());
 
+    let verb = if losses.harm() == Harm::Dead { "destroy" } else { "stop" };
     let mut phrases = Vec::new();
     for Percentile { percent, bases } in percentiles.into_iter().rev() {
         if phrases.is_empty() {
             phrases
-                .push(format!("{percent}% of the losses hurt at most {}", plural(bases, "base")));
+                .push(format!("{percent}% of the losses {verb} at most {}", plural(bases, "base")));
         } else {
             phrases.push(format!("{percent}% at most {}", grouped(bases)));
         }
@@ -225,13 +223,14 @@ fn losses_section(losses: &WorstLosses) -> Section {
         Harm::WithoutQuorum => "Bases that stop",
     };
     Section::new(title, "")
-        .table("Worst losses", losses_table("worst losses", worst))
-        .table("Mildest losses", losses_table("mildest losses", mildest))
+        .table("Worst losses", losses_table("worst losses", losses.harm(), worst))
+        .table("Mildest losses", losses_table("mildest losses", losses.harm(), mildest))
 }
 
 /// A row for each loss, with the number of bases that it hurts.
 pub(crate) fn losses_table<'a>(
     title: &str,
+    harm: Harm,
     losses: impl IntoIterator<Item = &'a DomainsLost>,
 ) -> Table {
     let mut losses: Vec<_> = losses.into_iter().collect();
@@ -243,7 +242,8 @@ pub(crate) fn losses_table<'a>(
         let domains = sorted_names(loss.domains()).join(" ");
         [Cell::new(domains), Cell::new(loss.hurt())]
     });
-    Table::new([title, ">bases"]).rows(rows)
+    let bases = if harm == Harm::Dead { ">destroyed bases" } else { ">stopped bases" };
+    Table::new([title, bases]).rows(rows)
 }
 
 /// The sort keys of the lost domains, ascending.

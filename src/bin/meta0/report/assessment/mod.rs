@@ -9,7 +9,7 @@ use std::num::NonZeroU16;
 use meta0::input::Naming;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review};
-use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
+use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Service, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
@@ -400,12 +400,18 @@ impl<'a> Assessment<'a> {
     fn restrictions(&self) -> Vec<Note> {
         let Some(shortfall) = self.plan().and_then(Plan::shortfall) else { return Vec::new() };
         let mut lines = Vec::new();
-        if !shortfall.held.is_empty() {
+        // A repair without enough room holds services too, and has its own warning.
+        let has_holds = !self.review.options.get_hold().is_empty()
+            || self.review.topology.services().iter().any(Service::is_put_locked);
+        if has_holds && !shortfall.held.is_empty() {
             let services = plural(shortfall.held.len(), "held or put-locked service");
             let names = first_n(3, shortfall.held.iter());
             lines.push(format!("no replica can leave or join {services} ({names})"));
         }
-        if !shortfall.held_bases.is_empty() {
+        // So have the bases without a quorum.
+        let holds_bases = !self.rule_args.merged.held_bases.is_empty()
+            || self.review.find(Concern::WithoutQuorum).is_none();
+        if holds_bases && !shortfall.held_bases.is_empty() {
             let bases = plural(shortfall.held_bases.len(), "held base");
             let prefixes = first_bases(&shortfall.held_bases);
             lines.push(format!("{bases} can't change ({prefixes})"));

@@ -220,13 +220,21 @@ impl LoseArgs {
         let mut setup = current.clone().with_answers(dead, confirm.missing);
         setup.topology = setup.topology.with_down(&services);
         let mut repair = setup.review(&self.repair_wish());
-        let mut report =
-            self.loss_report(&outage, current).warnings(&list.warnings).notes(list.notes.clone());
+        let caveat = match &repair {
+            // A mistake in the input matters more, since it may change the answer.
+            _ if !list.warnings.is_empty() => None,
+            Ok(review) if review.verdict == review::Verdict::Ok => None,
+            Ok(_) => Some("the repair has drawbacks"),
+            Err(_) => Some("no repair is possible"),
+        };
+        let report = self.loss_report(&outage, current, caveat);
+        let mut report = report.warnings(&list.warnings).notes(list.notes.clone());
         match &mut repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
             Err(refusal) if loss.meanwhile.unsatisfiable().is_none() => {
-                Err(Failure::impossible("no repair is possible", refusal))
+                let failure = Failure::impossible("no repair is possible", refusal);
+                Err(failure.with_fact(self.answer(loss)))
             }
             Err(refusal) => {
                 // If all bases still work, the repair is the only decision. A hold is no repair.
@@ -236,9 +244,8 @@ impl LoseArgs {
                     refusal.advice.retain(|advice| !advice.proposal.settings.iter().any(is_hold));
                 }
                 let hints = Failure::refused(refusal, &setup, &[], rules.limits()).into_hints();
-                let names = fitting_names(&self.what, loss.services().len());
-                let note = Note::new("repair", format!("without {names}, no repair is possible"))
-                    .because(refusal.to_string());
+                let note =
+                    Note::new("repair", "no repair is possible").because(refusal.to_string());
                 let shown = if do_all_work { 2 } else { 1 };
                 let note = note.hints(hints).with_best_hints(shown).problem();
                 report.notes.push(note);
@@ -294,8 +301,10 @@ impl LoseArgs {
         let after = &topology.with_down(&named);
         if let Some(loss) = &loss {
             let outage = Outage { loss, mapping, before: topology, after, already_down: 0 };
-            self.add_outage(&mut report, &outage);
-            report.facts.extend(Fact::list("at once", effects(loss)));
+            self.add_outage(&mut report, &outage, "restarts");
+            let at_once =
+                effects(loss).into_iter().map(|effect| format!("if all restart at once, {effect}"));
+            report.facts.extend(at_once.map(Fact::continued));
             report.facts.extend(no_repair_fact(loss));
         }
         report.sections.push(restart::section(&restart, self.report.all));
@@ -307,17 +316,37 @@ impl LoseArgs {
         )
     }
 
-    /// The report of a loss, without its repair. `current` is the setup before the loss.
-    fn loss_report<'a>(&self, outage: &Outage<'a>, current: &Setup) -> Report<'a> {
+    /// The worst effect of a loss: `without r1, every base keeps its quorum`.
+    fn answer(&self, loss: &Loss) -> String {
+        format!(
+            "without {}, {}",
+            fitting_names(&self.what, loss.services().len()),
+            effects(loss)[0]
+        )
+    }
+
+    /// The report of a loss, without its repair. `current` is the setup before the loss. A `caveat` about
+    /// the repair follows a good answer.
+    fn loss_report<'a>(
+        &self,
+        outage: &Outage<'a>,
+        current: &Setup,
+        caveat: Option<&str>,
+    ) -> Report<'a> {
         let Outage { loss, before: topology, already_down, .. } = *outage;
-        let verdict = outage.verdict();
-        let effects = effects(loss);
-        let names = fitting_names(&self.what, loss.services().len());
-        let worst_effect = format!("without {names}, {}", effects[0]);
+        let mut verdict = outage.verdict();
+        let mut answer = self.answer(loss);
+        if let Some(caveat) = caveat.filter(|_| verdict.is_plain_ok()) {
+            verdict = verdict.with_but();
+            answer = format!("{answer}, but {caveat}");
+        }
         let already = if_any(already_down, |count| {
-            agree(count, "of these services is", "of these services are") + " down already; "
+            format!(
+                "; {} down already",
+                agree(count, "of these services is", "of these services are")
+            )
         });
-        let head = format!("{verdict}: {}\n", fitting(already + &worst_effect, worst_effect));
+        let head = format!("{verdict}: {}\n", fitting(answer.clone() + &already, answer));
         let mut report =
             Report::new("lose", verdict, head).detail(Detail::by_option(self.report.all));
 
@@ -332,26 +361,23 @@ impl LoseArgs {
             }
             hints.extend(level.map(|level| Hint::from(outlive_hint(1, level, &[]))));
             let mut hints = hints.into_iter();
-            for effect in effects {
+            for effect in effects(loss) {
                 report.notes.push(Note::new("loss", effect).hints(hints.next()).problem());
             }
         }
 
-        self.add_outage(&mut report, outage);
-        for (lacking, bases) in loss.short() {
-            let lack = agree(bases, "base lacks", "bases lack");
-            report.facts.push(Fact::new("short", format!("{lack} {}", plural(lacking, "replica"))));
-        }
-        let survived = [
-            format!("before the loss: {}", survived_losses(&loss.before, topology)),
-            format!("after the loss: {}", survived_losses(&loss.meanwhile, topology)),
-        ];
-        report.facts.extend(Fact::list("survives", survived));
+        self.add_outage(&mut report, outage, "lost");
+        let short = loss.short().into_iter().map(|(lacking, bases)| {
+            format!("{} would lack {}", plural(bases, "base"), plural(lacking, "replica"))
+        });
+        report.facts.extend(Fact::list("short", short));
+        report.facts.push(Fact::new("survives", survived_losses(&loss.meanwhile, topology)));
+        report.facts.push(Fact::new("  before", survived_losses(&loss.before, topology)));
         report
     }
 
     /// Adds the lost services, the bases of --list, and the pictures before and after the loss.
-    fn add_outage<'a>(&self, report: &mut Report<'a>, outage: &Outage<'a>) {
+    fn add_outage<'a>(&self, report: &mut Report<'a>, outage: &Outage<'a>, title: &str) {
         let Outage { loss, mapping, before, after, already_down } = *outage;
         let already = match already_down {
             0 => String::new(),
@@ -361,7 +387,7 @@ impl LoseArgs {
         let services = plural(loss.services().len(), "service");
         let bases = plural(loss.bases.len(), "base");
         let lost = format!("{services} with replicas of {bases}{already}");
-        report.facts.push(Fact::new("lost", lost));
+        report.facts.push(Fact::new(title, lost));
 
         if self.list {
             let lines = loss.bases.iter().map(|base| format!("{base}\n"));
@@ -397,7 +423,8 @@ fn rebalance_hint(current: &Setup, level: Level, rule_args: &RuleArgs) -> Option
         .find(|advice| advice.review.safety.spread_after.confined(level) == 0)?;
     let wording =
         Wording { cluster: &review.topology, options: &review.options, limits: rule_args.limits() };
-    Some(wording.hint(advice))
+    let hint = wording.hint(advice);
+    Some(Hint { text: format!("before this happens, {}", hint.text), ..hint })
 }
 
 /// The names of the lost services, or their number if the names are too long for the first line.
@@ -412,7 +439,7 @@ fn common_level(topology: &Topology, loss: &Loss) -> Option<Level> {
     let services: Vec<_> = loss.services().filter_map(|name| topology.find(name)).collect();
     let is_one_domain = |&level: &Level| {
         let domain = |service| topology.domain_of(level, service);
-        services.windows(2).all(|pair| domain(pair[0]) == domain(pair[1]))
+        services.array_windows().all(|&[first, second]| domain(first) == domain(second))
     };
     Level::ALL.into_iter().rev().find(is_one_domain)
 }

@@ -24,7 +24,7 @@ impl LoseArgs {
         let Outage { loss, mapping, before: topology, .. } = *outage;
         let repaired = &repair.safety.check_after;
         let survived = survived_losses(repaired, topology);
-        let mut repair_facts = vec![Fact::continued(format!("after the repair: {survived}"))];
+        let mut repair_facts = vec![Fact::new("repaired", format!("survives {survived}"))];
         let assessment = Assessment {
             before: Some(Snapshot::new("before", &loss.before, (mapping, topology))),
             subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),

@@ -2,7 +2,7 @@
 
 use meta0::Service;
 use meta0::parts::ServiceIndex;
-use meta0::questions::RollingRestart;
+use meta0::questions::{Harm, RollingRestart};
 use meta0::reports::BreachKind;
 
 use crate::cluster::topology::with_changed;
@@ -39,7 +39,10 @@ pub(super) fn head(restart: &RollingRestart, named: &[String], stopped: usize) -
             format!("{subject} can restart in {in_rounds}, but {already}")
         });
     } else {
-        lines.push(format!("the restart of {} stops bases", harmful_domains(restart, named)));
+        lines.push(format!(
+            "{} can't restart without stopping bases",
+            harmful_domains(restart, named)
+        ));
         if rounds > 0 {
             lines.push(format!("the others can restart in {in_rounds}"));
         }
@@ -123,19 +126,19 @@ pub(super) fn section(restart: &RollingRestart, all: bool) -> Section {
     if !never.is_empty() {
         let limit = if all { usize::MAX } else { SHOWN_IN_NO_ROUND };
         let (shown, hidden) = never.split_at(limit.min(never.len()));
-        let table = losses_table(&level, shown);
+        let table = losses_table(&level, Harm::WithoutQuorum, shown);
         let more = if_any(hidden.len(), |count| format!("and {count} more (--all shows them)\n"));
         paragraphs.push(format!(
-            "{BAD}in no round{BAD:#}: each domain below stops bases whenever it restarts\n\
+            "{BAD}in no round{BAD:#}: each {level} below stops bases, even if it restarts alone\n\
              {table}{more}"
         ));
     }
 
     let explanation = "Domains of one round can restart together, and every base keeps its quorum. \
-                       Each other domain stops bases whenever it restarts.";
+                       Each other domain stops bases, even if it restarts alone.";
     Section::new("Restart", explanation)
         .table("Rounds", rounds_table(restart))
-        .table("In no round", losses_table(&level, never))
+        .table("In no round", losses_table(&level, Harm::WithoutQuorum, never))
         .text(paragraphs.join("\n"))
 }
 
