@@ -170,7 +170,7 @@ impl UsableSpace {
 }
 
 /// A product with three digits, or with all those before its point.
-fn figure(number: Ratio, factor: Ratio) -> String {
+pub(crate) fn figure(number: Ratio, factor: Ratio) -> String {
     let number = number.scaled(factor);
     match number.floor() {
         0 => number.to_decimal(3),

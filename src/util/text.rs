@@ -58,7 +58,7 @@ pub(crate) fn first_few<T: fmt::Display>(
     let list = shown.join(", ");
     match texts.count() {
         0 => list,
-        omitted => format!("{list} and {omitted} more"),
+        omitted => format!("{list} and {} more", super::grouped(omitted)),
     }
 }
 

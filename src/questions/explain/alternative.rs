@@ -269,8 +269,8 @@ impl fmt::Display for Obstacle {
             Self::Full(domain) => write!(f, "at most {domain}"),
             Self::ReplicasHeld => f.write_str("all replicas of the base are held"),
             Self::Excess => f.write_str("the base has too many replicas"),
-            Self::AtBandEnd => f.write_str("its band is full"),
-            Self::Unbalances => f.write_str("another load would leave its band"),
+            Self::AtBandEnd => f.write_str("it has its share already"),
+            Self::Unbalances => f.write_str("the move would make other loads uneven"),
         }
     }
 }

@@ -42,7 +42,7 @@ const SHOWN_PARTNERS: usize = 8;
 /// assert_eq!((load.load, load.band.map(|band| band.ceil)), (16, Some(16)));
 /// assert_eq!(
 ///     load.portions[0].to_string(),
-///     "64 replicas for 3 racks, 16 here, with at most 1 in rack r3; up to 24 each elsewhere"
+///     "3 racks share 64 replicas: 21.3 each. Here the share is 16, since rack r3 already has every base"
 /// );
 /// // Every base is on s4, so all bases of each other service are also on s4.
 /// assert!(load.partners.iter().all(|partner| partner.bases == 12));

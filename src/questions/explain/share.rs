@@ -12,9 +12,11 @@ use std::num::NonZeroU16;
 use serde::Serialize;
 
 use super::Context;
+use crate::check::space::figure;
 use crate::cluster::{DecimalWeight, Domain, Level, Ratio, ServiceIndex};
 use crate::placement::FullDomain;
 use crate::placement::room::Room;
+use crate::util::plural;
 
 /// A step in the computation of a fair share: replicas that are divided, and the part of one domain
 /// or service.
@@ -22,8 +24,8 @@ use crate::placement::room::Room;
 /// Domains of the rules' level get equal parts, as far as the rules allow. The services of such a
 /// domain get parts in proportion to their [weights](crate::Service::with_weight).
 ///
-/// Prints as `48 replicas for 3 racks, 12 here, with at most 1 in rack r1; up to 18 each
-/// elsewhere`. The unscaled weight is left out.
+/// Prints as `3 racks share 64 replicas: 21.3 each. Here the share is 16, since rack r3 already has
+/// every base`.
 ///
 /// Serializes as an object with `replicas`, `level` (null if they are divided among services),
 /// `among`, `water`, `share` and `full`. It also has `weight` and `weights` if the services differ
@@ -59,9 +61,6 @@ pub struct Portion {
     /// The domain that limits the lowest part. What it can't hold raises the other parts.
     #[serde(skip)]
     full_elsewhere: Option<FullDomain>,
-    /// The domain that these raised parts fill, and its replicas.
-    #[serde(skip)]
-    filled: Option<(FullDomain, Ratio)>,
 }
 
 impl Portion {
@@ -146,7 +145,6 @@ impl Portion {
             at_max_load: is_limited && full.is_none() && context.topology.has_max_loads(),
             full,
             full_elsewhere: lowest.and_then(limit_of),
-            filled: None,
         }
     }
 
@@ -170,10 +168,6 @@ impl Portion {
         let limit_of = |member| limiting_domain(context, member, levels.clone(), height_of);
         let full = if is_limited { limit_of(service) } else { None };
         let lowest = services.iter().copied().min_by_key(|&member| height_of(member));
-        let filled = limit_of(service).map(|domain| {
-            let replicas = context.domain_share(domain.level, service);
-            (domain, replicas)
-        });
 
         Self {
             replicas,
@@ -187,7 +181,6 @@ impl Portion {
             at_max_load: is_limited && full.is_none() && topology.at(service).max_load().is_some(),
             full,
             full_elsewhere: lowest.and_then(limit_of),
-            filled,
         }
     }
 
@@ -281,44 +274,36 @@ fn limiting_domain(
     None
 }
 
-/// A number of replicas for people: `5461.3`. A small one gets a further decimal.
+/// A number of replicas for people: `5,461`, `85.3` or `5.14`.
 pub(super) fn decimal(replicas: Ratio) -> String {
-    replicas.to_decimal(if replicas < Ratio::whole(10) { 2 } else { 1 })
+    figure(replicas, Ratio::whole(1))
 }
 
 impl fmt::Display for Portion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let replicas = decimal(self.replicas);
-        let plural = if self.among == 1 { "" } else { "s" };
-        write!(f, "{replicas} replicas for {} ", self.among)?;
-        match self.level {
-            Some(level) => write!(f, "{level}{plural}, ")?,
-            None => write!(f, "service{plural}, ")?,
-        }
-
-        let water = decimal(self.water);
-        let share = decimal(self.share);
+        let sharers =
+            plural(self.among, self.level.map_or("service".to_owned(), |level| level.to_string()));
+        let verb = if self.among == 1 { "gets" } else { "share" };
         let each = match self.unscaled_weight {
-            Some(weight) => format!("for weight {weight}"),
+            Some(weight) => format!("for the weight {weight}"),
             None => "each".to_owned(),
         };
-        match &self.full {
-            Some(domain) => {
-                write!(f, "{share} here, with at most {domain}; up to {water} {each} elsewhere")
-            }
-            None if self.at_max_load => {
-                write!(f, "{share} here, at the maximum load; up to {water} {each} elsewhere")
-            }
-            None if self.water == self.proportional_part() => write!(f, "{water} {each}"),
-            None => {
-                write!(f, "{water} {each} instead of {}", decimal(self.proportional_part()))?;
-                match &self.full_elsewhere {
-                    Some(domain) => write!(f, ", because of at most {domain}")?,
-                    None => f.write_str(", because others are full")?,
-                }
-                let Some((domain, replicas)) = &self.filled else { return Ok(()) };
-                write!(f, "; at most {domain} makes {} there", decimal(*replicas))
-            }
+        let even = self.proportional_part();
+        write!(
+            f,
+            "{sharers} {verb} {} replicas: {} {each}",
+            decimal(self.replicas),
+            decimal(even)
+        )?;
+        if self.share == even {
+            return Ok(());
         }
+
+        let cause = match self.full.as_ref().or(self.full_elsewhere.as_ref()) {
+            _ if self.at_max_load => "that is the maximum load".to_owned(),
+            Some(domain) => domain.sentence(),
+            None => "others are full".to_owned(),
+        };
+        write!(f, ". Here the share is {}, since {cause}", decimal(self.share))
     }
 }

@@ -40,7 +40,10 @@ impl Case<'_> {
 
         let moves = plural(plan.moves(), "move");
         let text = if extra > 0 {
-            format!("{} of {moves} will only balance or repair", grouped(extra))
+            format!(
+                "{} of {moves} are not for the replacement: they balance or repair the mapping",
+                grouped(extra)
+            )
         } else if diverted > 0 {
             let diverted = grouped(diverted);
             format!("for balance, other services than the new ones get {diverted} of {moves}")

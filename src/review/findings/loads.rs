@@ -72,7 +72,7 @@ pub(super) fn urgent_rise(review: &Review) -> Option<Drawback> {
     );
     let note = Drawback::new(Concern::Peak, fact)
         .mild_if(true)
-        .because("bases in danger don't wait for room, and later plans lower this load");
+        .because("urgent repairs come first, and later plans lower this load");
     Some(note.with_bases(highest.load).with_names(risen.iter().map(|(load, _)| load.name())))
 }
 

@@ -205,7 +205,7 @@ impl Drawback {
             (None, _) if current.is_due_to_max_loads(cluster, digits, rules) => {
                 format!("the maximum loads give {parts}")
             }
-            (None, Some(full)) => format!("{full}, so the others get more"),
+            (None, Some(full)) => format!("{full}, so it can take no more"),
             (None, None) => format!("the rules give {parts}"),
         };
         // Loads are whole numbers, so their figure differs a little from that of the shares.

@@ -169,7 +169,7 @@ impl RunReport {
         let keepers: Vec<String> = self.kept_after_restarts.keys().cloned().collect();
         lines.extend(services(
             &keepers,
-            "old copies are kept, since peers were away during the move",
+            "old copies are kept, since peers seem to have been away during the move",
         ));
         lines
     }

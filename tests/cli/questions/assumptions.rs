@@ -76,7 +76,7 @@ fn added_services_are_described() {
     cluster.assert_says(
         &format!("rebalance {added}"),
         0,
-        "2 services with weight 2 and load 4; new rack z.r3\n",
+        "2 services with weight 2 and a load of 4; new rack z.r3\n",
     );
     cluster.assert_says(r"lose a:1 --add w\,v.r.g.d", 0, "; new site w,v\n");
     for command in ["rebalance --drain z.r1", "decommission z.r1"] {

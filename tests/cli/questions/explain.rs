@@ -59,7 +59,10 @@ fn a_location_says_what_it_holds_and_why() {
         (&"rack".into(), &Value::Null)
     );
     let report = explain("gra1.r03");
-    assert!(report.contains("share     12288 replicas for 1000 services, 12.3 each\n"), "{report}");
+    assert!(
+        report.contains("share     1,000 services share 12288 replicas: 12.3 each\n"),
+        "{report}"
+    );
 }
 
 #[test]

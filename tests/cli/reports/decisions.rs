@@ -92,7 +92,7 @@ fn pages_of_questions_begin_with_the_risk() {
         text(&folder, &format!("{command} --html p.html"), 0);
         let page = fs::read_to_string(folder.path().join("p.html")).unwrap();
         let (_, risk) = page.split_once("<h1").unwrap().0.split_once("risk stopped").unwrap();
-        assert!(risk.contains("losing one site stops 50 % of the containers"), "{risk}");
+        assert!(risk.contains("losing one site stops 50% of the containers"), "{risk}");
     }
     assert_eq!(json(&folder, "outlive 1 site", 0)["finding"], "at_risk");
     assert_eq!(json(&folder, "outlive 1 host", 0)["finding"], "ok");

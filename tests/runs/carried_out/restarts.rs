@@ -281,7 +281,7 @@ fn the_old_file_is_kept_only_if_the_master_and_a_slave_were_away() {
         let report = player.play(&options(), incidents).unwrap().unwrap().unwrap();
         let has_file = player.stage.namespace.file(player.stage.subjects[0].base, 0).is_some();
         assert!(report.is_complete() && has_file == is_kept, "{incidents:?} {report}");
-        assert_eq!(report.to_string().contains("peers were away"), is_kept, "{report}");
+        assert_eq!(report.to_string().contains("to have been away"), is_kept, "{report}");
     };
     let store = last_store(Release::Master, false);
     for (restarted, is_kept) in [(&[][..], false), (&[0], false), (&[0, 1], true)] {

@@ -17,7 +17,7 @@ fn added(cluster: &Topology) -> BTreeSet<ServiceIndex> {
     services.filter(|&index| cluster.service(index).is_some_and(Service::is_imagined)).collect()
 }
 
-/// `2 services with weight 8 and load 91 to 92; new site c`. The loads are those of a check.
+/// `2 services with weight 8 and a load of 91 to 92; new site c`. The loads are those of a check.
 pub(crate) fn added_text(cluster: &Topology, check: Option<&CheckReport>) -> Option<String> {
     let mut services = added(cluster);
     let weights = services.iter().map(|index| cluster.services()[index.index()].unscaled_weight());
@@ -26,7 +26,7 @@ pub(crate) fn added_text(cluster: &Topology, check: Option<&CheckReport>) -> Opt
     let loads = check.into_iter().flat_map(CheckReport::loads);
     let loads = loads.filter(|load| load.service.is_some_and(|index| services.contains(&index)));
     if let Some(loads) = range(loads.map(|load| load.load)) {
-        text = format!("{text} and load {loads}");
+        text = format!("{text} and a load of {loads}");
     }
 
     let mut domains = Vec::new();

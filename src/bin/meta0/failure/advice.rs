@@ -24,7 +24,7 @@ pub(crate) fn drain_instead(leavers: &[String]) -> String {
 }
 
 /// The same for a command that lacks some options of this one.
-pub(crate) const SAME_INPUT: &str = " (keep your input and rules)";
+pub(crate) const SAME_INPUT: &str = " (with the same input and rules)";
 
 /// The values of `--max-load` and of the rules file.
 pub(crate) type MaxLoads = BTreeMap<String, NonZeroU32>;

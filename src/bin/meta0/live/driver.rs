@@ -151,7 +151,7 @@ impl Driver<Maintenance> {
 }
 
 /// The help of `--yes`.
-pub(crate) const YES: &str = "Don't ask before the first change. Required if the input or the errors are \
+pub(crate) const YES: &str = "Don't ask before the first change. Required if standard input or standard error is \
     redirected, as under cron or with 2>&1 | tee";
 
 /// Shows what a run will do. Unless `yes` is set, then asks the user, which needs a terminal. `show` is

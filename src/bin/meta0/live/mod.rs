@@ -50,8 +50,8 @@ const MAX_DURATION: Duration = Duration::from_hours(672);
 
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct NamespaceArgs {
-    /// Namespace from which to read the inputs that no file gives, and the digits. With its
-    /// mapping, it also says which services of --services are down or locked. Plan files record it
+    /// Running namespace to read. A file of --services or --mapping replaces the same input. Without
+    /// --mapping, the namespace says which services are down or locked. Plan files record its name
     #[arg(long, value_name = "NS", value_parser = NonEmptyStringValueParser::new())]
     #[arg(help_heading = "Input")]
     pub(crate) namespace: Option<String>,

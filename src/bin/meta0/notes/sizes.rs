@@ -54,8 +54,9 @@ pub(crate) fn unstored_sizes_note(
     let file = if let Input::File(path) = list { quoted_path(path) } else { "FILE".to_owned() };
     let column = rules.typed.weight_from.iter().map(|key| quoted_option("--weight-from", key));
     let options = column.fold(file, |options, column| format!("{options} {column}"));
-    let text = format!("the rules lack the sizes of {list}");
-    let note =
-        Note::new("sizes", text).because("a plan from the namespace's own list would undo them");
+    let note = Note::new(
+        "sizes",
+        format!("store the sizes of {list}, or later plans treat all disks as equal"),
+    );
     Some(note.hint(rules.storing_hint(&format!("--services {options}"), "the sizes")))
 }

@@ -84,7 +84,7 @@ impl fmt::Display for Copies {
             let verb = if self.crossing == 1 { "crosses" } else { "cross" };
             let crossing = grouped(self.crossing);
             parts.push(format!(
-                "{crossing} of {total} {verb} {level}s; a copy takes at least 2 transfers"
+                "{crossing} of {total} {verb} {level}s; each copy sends its base at least twice"
             ));
         }
         if self.checks > 0 {

@@ -148,14 +148,18 @@ impl Facts<'_> {
             return None;
         }
 
-        let text = match crowded {
-            0 => "no base is crowded".to_owned(),
-            bases => agree(bases, "base is crowded", "bases are crowded"),
+        let before = if crowded_before == crowded {
+            String::new()
+        } else {
+            format!(" ({} before)", grouped(crowded_before))
         };
-        if crowded_before == crowded {
-            return Some(text);
-        }
-        Some(format!("{text}, {} before", grouped(crowded_before)))
+        Some(match crowded {
+            0 => format!("no base is crowded{before}"),
+            bases => {
+                let are_crowded = agree(bases, "base is crowded", "bases are crowded");
+                format!("{are_crowded}{before}: the replicas could be further apart")
+            }
+        })
     }
 
     /// The first breach of the worst kinds.

@@ -261,7 +261,7 @@ impl<'a> Loads<'a> {
         let load = if self.checks.before.is_some() { ">after" } else { ">load" };
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let unavailable = format!(">{}", self.checks.unavailable_word());
-        let judgements = [">band", ">off", &format!("{unavailable} before"), &unavailable];
+        let judgements = [">band", ">off by", &format!("{unavailable} before"), &unavailable];
         Table::new(names.into_iter().chain(judgements)).rows(rows)
     }
 

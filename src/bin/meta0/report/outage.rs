@@ -72,7 +72,7 @@ impl Outage {
             return vec![text.into()];
         };
 
-        let they_stay = if is_single { "it stays" } else { "they stay" };
+        let they_stay = if is_single { "it stays" } else { "these services stay" };
         let absent = if self.unlisted.is_empty() { "down" } else { "away" };
         // The command itself deals with unknown services. Other warnings have their own hints.
         let first_step = if warnings.iter().all(is_about_unknown) {

@@ -170,7 +170,7 @@ fn invalid_phrases(state: &CheckReport, rules: Rules, new_cap: Option<&str>) -> 
         (BreachKind::Excess, "too many replicas".to_owned()),
         (BreachKind::Duplicate, "a service twice".to_owned()),
         (BreachKind::TooClose, "replicas too close together".to_owned()),
-        (BreachKind::Crowded, "too many replicas in one domain".to_owned()),
+        (BreachKind::Crowded, "too many replicas in one failure domain".to_owned()),
         (
             BreachKind::BelowFloor,
             "replicas closer together than the maximum loads require".to_owned(),

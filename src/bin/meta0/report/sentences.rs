@@ -174,7 +174,7 @@ pub(crate) fn survived_losses(state: &CheckReport, topology: &Topology) -> Strin
 
     match (&survived[..], &fatal[..]) {
         ([], [.., finest]) => {
-            format!("{BAD}not even{BAD:#} the loss of one {finest}")
+            format!("{BAD}no failure{BAD:#}: the loss of one {finest} can stop bases")
         }
         (survived, []) => format!("loss of any {}", either(survived)),
         (survived, fatal) => {
@@ -361,7 +361,7 @@ impl ReducedBases {
     }
 }
 
-/// The worst loss of some domains. Prints as `losing one site stops 50 % of the containers`.
+/// The worst loss of some domains. Prints as `losing one site stops 50% of the containers`.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(crate) struct Risk {
     pub(crate) level: Level,
@@ -404,11 +404,11 @@ impl Risk {
             return text.to_owned();
         }
         match self.percent() {
-            0 => "less than 1 % of the containers".to_owned(),
+            0 => "less than 1% of the containers".to_owned(),
             100 if u64::from(self.stopped) < self.bases as u64 => {
-                "more than 99 % of the containers".to_owned()
+                "more than 99% of the containers".to_owned()
             }
-            percent => format!("{percent} % of the containers"),
+            percent => format!("{percent}% of the containers"),
         }
     }
 }

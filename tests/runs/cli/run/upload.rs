@@ -163,7 +163,7 @@ fn an_upload_names_a_service_that_is_down_although_all_bases_have_a_quorum() {
     lab.write("sheet.csv", &format!("address,location\n{}", rows.format("")));
     let report = lab.stdout("bootstrap --upload --services sheet.csv", 0);
     assert!(report.starts_with("OK, BUT 1 meta1 service is down: 10.0.1.1:1\n"), "{report}");
-    assert!(report.contains("survives  not even the loss of one "), "{report}");
+    assert!(report.contains("survives  no failure: the loss of one "), "{report}");
 }
 
 #[test]

@@ -14,7 +14,7 @@ Example: write the mapping after the first wave, whole or only the changed bases
   meta0 plan apply plan.json --mapping mapping.json --waves 1 -o after.json
   meta0 plan apply plan.json --mapping mapping.json --waves 1 -o part.json --partial";
 
-/// Write the mapping after a plan, or after its first waves.
+/// Write a file with the mapping after a plan, or after its first waves.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
 pub(crate) struct ApplyArgs {
@@ -60,6 +60,6 @@ pub(super) fn run(mut args: ApplyArgs) -> Result<Verdict, Failure> {
     let cluster = assumed_cluster(&before, &after)?;
     let staged = files.stage(&applied, (&before, &cluster), &after)?;
     let noun = if total == 1 { "wave" } else { "waves" };
-    let title = format!("{waves} of {total} {noun}");
+    let title = format!("applied {waves} of {total} {noun}");
     finish("plan apply", &title, &applied, &[], staged, args.report.format)
 }

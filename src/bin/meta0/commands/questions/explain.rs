@@ -31,7 +31,7 @@ Example: why does a rack have this load?
 
 Give the rules of the namespace: the answers depend on them.";
 
-/// Explain the place of a base, or the load of a service.
+/// Explain why a base is on its services, or why a service has its load.
 ///
 /// For a base, the report shows its services, its quorum, and why it is on no other service. The
 /// last columns show how many moves would bring the base to each other service.

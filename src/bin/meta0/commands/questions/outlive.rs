@@ -85,7 +85,7 @@ pub(crate) fn run(mut args: OutliveArgs) -> Result<Verdict, Failure> {
 fn obstacle(target: &Topology, options: &RebalanceOptions, losses: u16) -> &'static str {
     let has_holds = !options.get_hold().is_empty() || !options.get_hold_bases().is_empty();
     if target.available() < losses.into() {
-        "even twice the services are too few"
+        "more domains fail than there are services"
     } else if has_holds || target.put_locked().next().is_some() {
         "too many services or bases are held or put-locked"
     } else {
@@ -138,14 +138,15 @@ impl Outlived<'_> {
             0 => format!("no loss of {lost} can stop a base now"),
             bases => {
                 let share = self.risk.share();
-                format!("the loss of {lost} can stop {} now, with {share}", plural(bases, "base"))
+                format!("the loss of {lost} can stop {} now ({share})", plural(bases, "base"))
             }
         }
     }
 
     /// The first lines of the report: the risk, and whether a change prevents it.
     fn head(&self, rules: Rules, medium: Medium) -> String {
-        let effect = if self.risk.stopped == 0 { "keeps it so" } else { "prevents this" };
+        let effect =
+            if self.risk.stopped == 0 { "keeps the cluster this safe" } else { "prevents this" };
         let remedy = match self.ways.first() {
             None => format!("no change was found that {effect}: {}", self.obstacle),
             // The picture of a page has no hints, so it names a change here.
@@ -156,7 +157,7 @@ impl Outlived<'_> {
                 )
             }
             Some(_) => {
-                format!("each change below {effect}; proven: no plan for it has fewer moves")
+                format!("each hint below {effect}; proven: its rules allow no fewer moves")
             }
         };
         format!("{}: {}\n{remedy}\n", self.verdict(), self.risk_text())

@@ -18,7 +18,7 @@ Example: add a rack, then a second one:
   meta0 grow \"par1.r09.h{1..4}.d{1,2}\" \"rbx2.r09.h{1..4}.d{1,2}\" \\
     --services services.json --mapping mapping.json";
 
-/// Show the moves of several extensions, one after the other.
+/// Show the moves of adding services in several steps.
 ///
 /// The mapping is rebalanced as it is, and again after each step. No plan is written.
 #[derive(Debug, Args)]
@@ -69,7 +69,7 @@ pub(crate) fn run(mut args: GrowArgs) -> Result<Verdict, Failure> {
 
 /// A round that rebalances the mapping as it is, and then a round for each step.
 fn round_files(steps: &[String]) -> Vec<RoundFile> {
-    let mut rounds = vec![rebalance_round("now".to_owned(), Vec::new())];
+    let mut rounds = vec![rebalance_round("first a rebalance".to_owned(), Vec::new())];
     for step in steps {
         rounds.push(rebalance_round(format!("+ {step}"), vec![step.clone()]));
     }

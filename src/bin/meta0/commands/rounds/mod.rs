@@ -70,9 +70,17 @@ struct Warning<'a> {
 impl PlayedRound {
     /// A note that names the round, and says a fact about it.
     fn note(&self, about: &'static str, fact: impl Into<String>) -> Note {
-        // Alone, "now" would read as the state before any plan.
-        let name = if self.name == "now" { "after a rebalance now" } else { &self.name };
-        Note::new(about, name).because(fact)
+        Note::new(about, format!("{}, {}", self.when(), fact.into()))
+    }
+
+    /// The words for this round. One without a name is called `round 2`.
+    fn when(&self) -> String {
+        let name = &self.name;
+        if name.starts_with("round ") {
+            format!("in {name}")
+        } else {
+            format!("in the round \"{name}\"")
+        }
     }
 
     /// The row of the table.
@@ -195,7 +203,7 @@ impl PlayedRounds {
         };
 
         let warning = first_line_text(&plain_note(drawback));
-        let by_name = format!("in the round \"{}\", {warning}", self.rounds[*place].name);
+        let by_name = format!("{}, {warning}", self.rounds[*place].when());
         let first = fitting(by_name, format!("{}, {warning}", source.round_by_number(*place)));
         let second = match at_end {
             Some(loss) => format!("after the last round, {loss}"),

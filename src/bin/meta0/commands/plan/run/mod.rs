@@ -69,7 +69,7 @@ pub(crate) struct RunArgs {
     #[arg(short, long, help = YES)]
     yes: bool,
 
-    /// Begin no change after this time, such as 2h or 30m
+    /// Start no new change after this time, such as 2h or 30m
     #[arg(long = "for", value_name = "TIME", value_parser = duration, help_heading = "Parts")]
     limit: Option<Duration>,
 
@@ -81,7 +81,7 @@ pub(crate) struct RunArgs {
     #[arg(long, help_heading = "Parts")]
     back: bool,
 
-    /// Begin no change: only finish half-done ones, or roll them back with --back
+    /// Start no new change: only finish half-done ones, or roll them back with --back
     #[arg(long, help_heading = "Parts")]
     settle: bool,
 

@@ -285,12 +285,12 @@ impl Compared<'_> {
                 format!("{verdict} {}", escaped(&first_line_text(main)))
             }
             (_, Some(Survival { text, subject, is_worse: true }), _) => {
-                format!("{verdict} {subject} less: {text}")
+                format!("{verdict} {subject} less safe: the cluster survives {text}")
             }
             _ if !new.report.is_clean() => format!("{verdict} problems remain"),
             (_, _, Some(loss)) => format!("{verdict}: {}", destroyed_text(loss)),
             (_, Some(Survival { text, subject, .. }), _) => {
-                format!("{verdict}: {subject} more: {text}")
+                format!("{verdict}: {subject} safer: the cluster survives {text}")
             }
             (Some(main), None, _) if main.about == About::Concern(Concern::Load) => {
                 format!("{verdict}: {}", main.text)
@@ -391,7 +391,10 @@ fn costs(comparison: &Comparison) -> Vec<String> {
         None => costs.push("the cluster can't satisfy the old rules".to_owned()),
         Some(old) if old.is_empty() => {}
         Some(old) => {
-            costs.push(format!("the old rules need {} too", plural(old.moves(), "move")));
+            costs.push(format!(
+                "with the old rules, a rebalance takes {}",
+                plural(old.moves(), "move")
+            ));
         }
     }
     costs
@@ -407,8 +410,8 @@ struct Survival {
 }
 
 /// The subjects of a [`Survival`].
-const BY_RULES: &str = "the new rules guarantee";
-const BY_MAPPING: &str = "the cluster survives";
+const BY_RULES: &str = "the new rules are";
+const BY_MAPPING: &str = "the new mapping is";
 
 /// An entry for each level at which the new rules guarantee more or less than the old ones, or at
 /// which the mapping survives less than now.
@@ -432,14 +435,14 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
             // With held services, a plan may not reach what the rules guarantee.
             let guaranteed = new_guarantee.min(planned);
             let loss = loss_text(level, guaranteed, planned);
-            let text = format!("{loss} (survives {old_guarantee} with the old rules)");
+            let text = format!("{loss} ({old_guarantee} with the old rules)");
             changes.push(Survival {
                 text,
                 subject: BY_RULES,
                 is_worse: guaranteed < old_guarantee,
             });
         } else if planned < current || (planned > current && !can_satisfy_old) {
-            let text = format!("{} (survives {current} now)", loss_text(level, planned, planned));
+            let text = format!("{} ({current} now)", loss_text(level, planned, planned));
             changes.push(Survival { text, subject: BY_MAPPING, is_worse: planned < current });
         }
     }
@@ -450,8 +453,8 @@ fn survived_losses(comparison: &Comparison, cluster: &Topology) -> Vec<Survival>
 /// be more than the rules guarantee.
 fn loss_text(level: Level, survived: u32, planned: u32) -> String {
     match survived {
-        0 if planned > 0 => format!("no guarantee for the loss of one {level}"),
-        0 => format!("the loss of one {level} can stop bases"),
-        _ => format!("loss of any {}", plural(survived, level)),
+        0 if planned > 0 => format!("the loss of a {level} only by chance"),
+        0 => format!("no loss of a {level}"),
+        _ => format!("the loss of any {}", plural(survived, level)),
     }
 }

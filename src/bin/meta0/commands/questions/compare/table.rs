@@ -64,12 +64,22 @@ pub(super) fn sections(
     let checks = [&comparison.now, &comparison.to.report];
     let has_stopped = checks.iter().any(|check| check.tolerated(Level::Volume).is_none());
     let none = if has_stopped { "none         some bases have no quorum\n" } else { "" };
+    let table = table(comparison, destroyed, cluster);
+    let is_lucky = |check: &CheckReport| {
+        named_levels(cluster)
+            .any(|level| check.tolerated(level) > Some(check.rules().tolerated(level).into()))
+    };
+    let others =
+        [&comparison.from, &comparison.anew].into_iter().flatten().map(|outlook| &outlook.report);
+    let range = if checks.into_iter().chain(others).any(is_lucky) {
+        "0..1         the rules guarantee 0; this mapping survives 1\n"
+    } else {
+        ""
+    };
     let legend = format!(
-        "0..1         the rules guarantee 0; this mapping survives 1\n{none}\
-         new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
+        "{range}{none}new mapping  a bootstrap with the new rules, which ignores the current mapping\n"
     );
-    let results = Section::new("Costs and benefits", explanation)
-        .table("Results", table(comparison, destroyed, cluster));
+    let results = Section::new("Costs and benefits", explanation).table("Results", table);
     [results, Section::plain(legend)]
 }
 
@@ -108,7 +118,7 @@ fn table(comparison: &Comparison, destroyed: &[Destroyed], cluster: &Topology) -
         }));
     }
     for loss in destroyed {
-        let title = Cell::new(format!("destroyed by one {}", loss.level));
+        let title = Cell::new(format!("bases lost with one {}", loss.level));
         rows.push([title].into_iter().chain(loss.columns().map(Cell::optional)).collect());
     }
     rows.extend(row("bases per service", &columns, |column| Some(loads(column.report))));

@@ -47,7 +47,7 @@ Services that are already down are counted as if they failed now.
 
 The exit status is 1 if a base can lose its quorum.";
 
-/// Show which bases become unavailable if services fail, and the repair.
+/// Show which bases become unavailable if services fail, and what the repair costs.
 ///
 /// No file is written, except by --html and --svg.
 #[derive(Debug, Args)]
@@ -66,7 +66,7 @@ pub(crate) struct LoseArgs {
     #[arg(conflicts_with_all = ["what", "temporary", "all"])]
     any: Option<usize>,
 
-    /// Which damage counts with --any
+    /// Which bases --any counts
     #[arg(long, value_parser = harm(), default_value = "without-quorum", requires = "any")]
     harm: Harm,
 
