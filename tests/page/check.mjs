@@ -113,7 +113,7 @@ async function open(browser, url, look) {
 }
 
 async function look(page, report) {
-  const verdict = await page.locator('h1 strong').textContent();
+  const verdict = await page.locator('.verdict strong').textContent();
   assert.equal(verdict.toLowerCase().replaceAll(/\W+/g, '_'), report.finding ?? report.verdict);
   compare(await page.evaluate(readRows), report);
   assert.deepEqual(await page.evaluate(findCut), []);
@@ -164,6 +164,14 @@ try {
   await open(browser, run(RUNS[0]).url, askByTaps);
   await open(browser, run(RUNS[0], 'svg').url, async (page) => {
     assert.deepEqual([await page.locator('svg').count(), await page.locator('parsererror').count()], [1, 0]);
+    // The headline and the captions fit in a wide font too.
+    const cut = await page.evaluate(() => {
+      const picture = document.documentElement;
+      picture.style.fontFamily = 'DejaVu Sans';
+      const isCut = (text) => text.getBBox().x + text.getBBox().width > picture.width.baseVal.value;
+      return [...picture.querySelectorAll(':scope > text')].filter(isCut).map((text) => text.textContent);
+    });
+    assert.deepEqual(cut, []);
   });
 } finally {
   await browser.close();

@@ -49,6 +49,8 @@ fn the_title_of_a_page_says_what_joins() {
     let (folder, input) = cluster_files(services, &filled(1, &["a", "b", "c"], ""));
     answer(meta0(&format!("rebalance {input} --html p.html")).current_dir(&folder), 0);
     assert!(
-        fs::read_to_string(folder.path().join("p.html")).unwrap().contains("Plan to add rack r4")
+        fs::read_to_string(folder.path().join("p.html"))
+            .unwrap()
+            .contains("<h1>Rack r4 joins</h1>")
     );
 }

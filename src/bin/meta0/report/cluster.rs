@@ -62,7 +62,7 @@ impl<'a> Snapshot<'a> {
         let place = fullest.as_ref().and_then(|load| load.place.as_ref());
         let caption = match (self.space().map(|space| space.summary(None)), place) {
             (Some(space), Some(place)) => {
-                format!("{}: {space}. The limit is {place}", self.caption)
+                format!("{}: {space}. Limited by {place}", self.caption)
             }
             (Some(space), None) if self.sized_space().is_some() => {
                 format!("{}: {space}", self.caption)
@@ -172,8 +172,7 @@ impl<'a> ClusterView<'a> {
         let mut pictures = Section::new(
             "The cluster",
             "Each of the smallest blocks is a service. Its colour compares the number of its bases \
-             with its band, the range of fair loads. Numbers are replicas: +2 means 2 too many, -2 \
-             means 2 too few.",
+             with its band, the range of fair loads. Numbers count replicas.",
         );
         let mut effects = Vec::new();
         let mut start = self.start_with_planned_bands();

@@ -31,6 +31,7 @@ pub(crate) use self::copies::Copies;
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;
+pub(crate) use self::purpose::loss_title;
 pub(crate) use self::review::ReviewKeys;
 pub(crate) use self::room::{Mention, RoomChange};
 pub(crate) use self::sentences::{
@@ -60,6 +61,8 @@ pub(crate) struct Report<'a> {
     /// The first lines, each with its newline: the verdict with the fact that matters most, and
     /// what the command has done. A short report has nothing else.
     pub(crate) head: String,
+    /// The title of the page, if the command knows what changes.
+    pub(crate) title: Option<String>,
     /// The first lines of the page, if they differ.
     pub(crate) page_head: Option<String>,
     /// The findings with their hints, the most important first.
@@ -85,6 +88,7 @@ impl Report<'_> {
             command,
             verdict,
             head,
+            title: None,
             page_head: None,
             notes: Vec::new(),
             detail: Detail::All,
@@ -238,9 +242,9 @@ impl Report<'_> {
         note.is_warning() || (self.insists && note.severity == Severity::Problem)
     }
 
-    /// The title for a rebalance that fills new services or empties old ones.
+    /// The title for a plan that fills new services or empties old ones.
     fn purpose(&self) -> Option<String> {
-        if self.command != "rebalance" {
+        if !matches!(self.command, "rebalance" | "decommission" | "replace") {
             return None;
         }
         let view = self.cluster.as_ref()?;

@@ -8,7 +8,7 @@ use meta0::{CheckReport, Topology};
 use crate::cluster::topology::{domain_level, take_domains};
 use crate::text::words::{first_names, service_label, sorted_names};
 
-/// A title such as `Plan to add rack r4`. `None` if the same services have replicas in both checks.
+/// A title such as `Rack r4 joins`. `None` if the same services have replicas in both checks.
 pub(super) fn title(
     cluster: &Topology,
     before: &CheckReport,
@@ -19,17 +19,29 @@ pub(super) fn title(
     let added = &loaded_after - &loaded_before;
     let emptied = &loaded_before - &loaded_after;
 
+    let changes = [(added, ["joins", "join"]), (emptied, ["is emptied", "are emptied"])];
     let mut phrases = Vec::new();
-    if !added.is_empty() {
-        phrases.push(format!("add {}", first_names(names(cluster, added))));
+    for (services, [singular, plural]) in changes {
+        let names = names(cluster, services);
+        if !names.is_empty() {
+            let verb = if names.len() == 1 { singular } else { plural };
+            phrases.push(format!("{} {verb}", first_names(names)));
+        }
     }
-    if !emptied.is_empty() {
-        phrases.push(format!("empty {}", first_names(names(cluster, emptied))));
-    }
-    if phrases.is_empty() {
-        return None;
-    }
-    Some(format!("Plan to {}", phrases.join(", and to ")))
+    capitalized(&phrases.join(", and "))
+}
+
+/// A title such as `Rack r4 fails`.
+pub(crate) fn loss_title(cluster: &Topology, services: &[ServiceIndex]) -> Option<String> {
+    let names = names(cluster, services.iter().copied().collect());
+    let verb = if names.len() == 1 { "fails" } else { "fail" };
+    capitalized(&format!("{} {verb}", first_names(names)))
+}
+
+/// `None` for an empty text. Each name begins with its kind, so no letter of a user changes.
+fn capitalized(text: &str) -> Option<String> {
+    let (first, rest) = text.split_at_checked(1)?;
+    Some(first.to_uppercase() + rest)
 }
 
 /// The listed services that hold replicas.

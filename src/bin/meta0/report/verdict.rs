@@ -112,12 +112,6 @@ impl Verdict {
             None => ExitCode::from(1),
         }
     }
-
-    /// The head of a report without its first word. The text must have no colours.
-    pub(crate) fn strip_from(self, head: &str) -> &str {
-        let rest = head.strip_prefix(self.word).unwrap_or(head);
-        rest.trim_start_matches([':', ' '])
-    }
 }
 
 impl fmt::Display for Verdict {

@@ -156,6 +156,9 @@ impl PlayedRounds {
         if self.verdict().is_ok() && at_end.is_some() {
             report.outcome.push(self.end_line());
         }
+        if let Source::Steps(steps) = source {
+            report.title = Some(format!("The cluster grows in {}", plural(steps.len(), "step")));
+        }
         let last_check = self.last_check.as_ref();
         report.facts.extend(Fact::list("added", added_text(topology, last_check)));
         report.sections.push(self.section());

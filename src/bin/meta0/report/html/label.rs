@@ -1,6 +1,8 @@
 //! The width of the labels in a picture. The reader's font is unknown, so each estimate is for a wide
 //! one, such as `DejaVu Sans`.
 
+use std::borrow::Cow;
+
 use unicode_width::UnicodeWidthChar;
 
 use crate::text::words::escaped;
@@ -16,6 +18,14 @@ pub(super) enum Font {
 }
 
 impl Font {
+    /// The CSS class.
+    pub(super) const fn class(self) -> &'static str {
+        match self {
+            Self::Plain => "",
+            Self::Heading => "name",
+        }
+    }
+
     /// The width of a text, in pixels.
     pub(super) fn width(self, text: &str) -> u32 {
         let tenths_of_letter = |letter: char| match letter {
@@ -31,6 +41,17 @@ impl Font {
             Self::Plain => tenths.div_ceil(10),
             Self::Heading => (tenths * 4).div_ceil(30),
         }
+    }
+
+    /// The lines of a text in a block of this width.
+    pub(super) fn wrapped(self, text: &str, block_width: u32) -> Vec<String> {
+        let text = escaped(text);
+        let fits = |line: &Cow<'_, str>| self.width(line) + 2 * MARGIN <= block_width;
+        // No letter is narrower than 4 pixels.
+        let mut versions =
+            (1..=block_width as usize / 4).rev().map(|letters| textwrap::wrap(&text, letters));
+        let lines = versions.find(|lines| lines.iter().all(fits)).unwrap_or_default();
+        lines.into_iter().map(Cow::into_owned).collect()
     }
 
     /// A name, shortened until it fits into a block of this width.

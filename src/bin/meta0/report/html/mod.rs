@@ -19,6 +19,7 @@ use askama::Template;
 use askama::filters::{Escaper, Html};
 
 pub(crate) use self::charts::{Chart, Flow, Miniature, Moved, Waves};
+use self::label::Font;
 use self::layout::PANEL;
 use self::picture::Shape;
 pub(crate) use self::picture::{LossEffects, Picture};
@@ -33,7 +34,7 @@ use crate::text::words::escaped;
 pub(crate) struct Page<'a> {
     report: &'a Report<'a>,
     args: &'a PageArgs,
-    /// The first lines of the report, without the verdict.
+    /// The first lines of the report.
     head: Vec<String>,
     /// The title that the user gave, or the purpose of the plan.
     title: Option<String>,
@@ -45,9 +46,10 @@ impl<'a> Page<'a> {
     pub(crate) fn new(report: &'a Report<'a>, cluster: Vec<Section>, args: &'a PageArgs) -> Self {
         let styled_head = report.page_head.as_ref().unwrap_or(&report.head);
         let plain_head = strip_str(&report.with_objection(styled_head)).to_string();
-        let lines = report.verdict().strip_from(&plain_head).lines().map(str::trim);
+        let lines = plain_head.lines().map(str::trim);
         let head = lines.filter(|line| !line.is_empty()).map(str::to_owned).collect();
-        let title = args.page_title.clone().or_else(|| report.purpose());
+        let title =
+            args.page_title.clone().or_else(|| report.title.clone()).or_else(|| report.purpose());
         Self { report, args, head, title, cluster }
     }
 
@@ -83,13 +85,17 @@ impl<'a> Page<'a> {
             "check" => "State of the databases",
             "compare" => "Comparison of rules",
             "decommission" => "Plan to empty services",
-            "grow" => "Growth of the cluster",
             "lose" => "Effects of a loss",
             "outlive" => "Ways to survive a loss",
             "rebalance" => "Plan to repair and balance the databases",
             "replace" => "Plan to replace services",
             _ => "Scenario",
         })
+    }
+
+    /// The first line of the report, without the word of its verdict.
+    fn answer(&self) -> &str {
+        self.head.first().map_or_default(|line| line.trim_prefix(self.report.verdict().word))
     }
 
     /// The namespace and the date, if they are given.
@@ -194,9 +200,6 @@ const GAP: u32 = 12;
 /// The maximum number of panels in a row.
 const MAX_COLUMNS: usize = 4;
 
-/// The number of characters of a line, for each panel of a row.
-const CHARACTERS_PER_PANEL: usize = 50;
-
 /// The file of `--svg`: the verdict and the pictures of a page, for a wiki or a ticket.
 #[derive(Debug, Template)]
 #[template(path = "picture.svg")]
@@ -227,25 +230,24 @@ impl<'a> SvgFile<'a> {
         let panels = pictures().flat_map(|picture| &picture.panels);
         let widest = panels.map(|panel| panel.width).max().unwrap_or(PANEL);
 
-        let title = format!("{} {}", page.report.verdict().word, page.head.join("; "));
+        let summary = page.head.first().map_or_default(String::as_str);
         let mut file = Self {
-            width: u32::try_from(columns).unwrap_or(1) * (widest + GAP) + GAP,
+            width: (u32::try_from(columns).unwrap_or(1) * (widest + GAP)).max(PANEL + GAP) + GAP,
             height: GAP,
             lines: Vec::new(),
             panels: Vec::new(),
             legend: Vec::new(),
-            title: title.clone(),
+            title: format!("{}. {summary}", page.title()),
         };
 
-        for line in textwrap::wrap(&title, columns * CHARACTERS_PER_PANEL) {
-            file.add_line("", &line);
+        file.add_text(Font::Heading, page.title());
+        for line in &page.head {
+            file.add_text(Font::Plain, line);
         }
         file.add_legend(pictures());
         for Picture { caption, panels } in pictures() {
             file.height += GAP;
-            for line in textwrap::wrap(caption, columns * CHARACTERS_PER_PANEL) {
-                file.add_line("name", &line);
-            }
+            file.add_text(Font::Heading, caption);
             for row in panels.chunks(columns) {
                 file.add_panels(row);
             }
@@ -265,17 +267,18 @@ impl<'a> SvgFile<'a> {
         style
     }
 
-    fn add_line(&mut self, class: &'static str, text: &str) {
-        self.height += LINE_HEIGHT;
-        self.lines.push(Line { class, y: self.height - 4, text: text.to_owned() });
+    fn add_text(&mut self, font: Font, text: &str) {
+        for text in font.wrapped(text, self.width - GAP) {
+            self.height += LINE_HEIGHT;
+            self.lines.push(Line { class: font.class(), y: self.height - 4, text });
+        }
     }
 
     fn add_legend(&mut self, pictures: impl Iterator<Item = &'a Picture>) {
         let mut x = GAP;
         let mut y = self.height + 8;
         for (class, words) in picture::legend(pictures) {
-            // Most characters are at most 7 pixels wide.
-            let width = 32 + 7 * u32::try_from(words.len()).unwrap_or_default();
+            let width = 32 + Font::Plain.width(words);
             if x + width > self.width {
                 x = GAP;
                 y += LINE_HEIGHT;

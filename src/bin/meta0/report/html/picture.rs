@@ -20,7 +20,7 @@ const LEGEND: [(&str, &str); 12] = [
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
     ("fair", "in its band"),
-    ("spare", "in its band, with unusable space"),
+    ("first", "in its band, but fills up first"),
     ("more1", "slightly too many"),
     ("more2", "over 10% too many"),
     ("more3", "over 33% too many"),
@@ -132,10 +132,12 @@ impl Shape {
 
 /// The CSS classes of a block: its colour, and a mark if its loss stops bases.
 fn css_class(block: &Block<'_>, Marks { effects, fullest }: Marks<'_>, depth: usize) -> String {
-    let has_spare = |service| fullest.is_some_and(|all| all.binary_search(&service).is_err());
+    let is_fullest = |service| fullest.is_some_and(|all| all.binary_search(&service).is_ok());
     let colour = match block.content {
-        Content::Service(load) if colour(load) == "fair" && load.service.is_some_and(has_spare) => {
-            "spare".to_owned()
+        Content::Service(load)
+            if colour(load) == "fair" && load.service.is_some_and(is_fullest) =>
+        {
+            "first".to_owned()
         }
         Content::Service(load) => colour(load).to_owned(),
         _ => format!("d{depth}"),

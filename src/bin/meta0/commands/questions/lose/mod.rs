@@ -25,7 +25,7 @@ use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
     ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
-    Worst, outlive_hint, survived_losses,
+    Worst, loss_title, outlive_hint, survived_losses,
 };
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
@@ -229,6 +229,7 @@ impl LoseArgs {
         };
         let report = self.loss_report(&outage, current, caveat);
         let mut report = report.warnings(&list.warnings).notes(list.notes.clone());
+        report.title = loss_title(topology, &services);
         match &mut repair {
             Ok(review) => self.publish_with_repair(report, &outage, review),
             // If the remaining services can satisfy the rules, the refusal is an error.
