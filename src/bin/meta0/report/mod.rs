@@ -205,7 +205,6 @@ impl Report<'_> {
             keys: T,
             #[serde(skip_serializing_if = "Option::is_none")]
             input: Option<&'a String>,
-            #[serde(skip_serializing_if = "Vec::is_empty")]
             notes: Vec<&'a Note>,
         }
 
