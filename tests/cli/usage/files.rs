@@ -205,6 +205,18 @@ mod linux {
     }
 
     #[test]
+    fn a_plugin_that_cant_write_its_output_is_unknown() {
+        for options in ["--digits=2", "--unheard"] {
+            let mut command = super::program();
+            command.args(["check", "--format", "nagios", options, "--services"]);
+            command.arg(fixture("services-12.conscience.json")).arg("--mapping");
+            command.arg(fixture("mapping-12-slices.digits2.json"));
+            let output = command.stdout(File::create("/dev/full").unwrap()).output().unwrap();
+            assert_eq!(output.status.code(), Some(3), "{options}");
+        }
+    }
+
+    #[test]
     fn a_report_that_cant_be_written_fails_the_run() {
         let (folder, path) = folder_with("mapping.json", "old");
         let output = super::program()

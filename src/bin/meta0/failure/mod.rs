@@ -103,6 +103,10 @@ impl Failure {
         Self { kind: Kind::Interrupted, status, ..Self::new(message) }
     }
 
+    pub(crate) fn with_status(self, status: u8) -> Self {
+        Self { status, ..self }
+    }
+
     /// Sets the kind. The status stays.
     pub(crate) fn of_kind(self, kind: Kind) -> Self {
         Self { kind, ..self }

@@ -122,7 +122,8 @@ fn for_nagios(text: &str) -> String {
 
 /// Prints the line of a plugin that could not check. Returns a verdict with its exit status.
 pub(crate) fn print_unknown(reason: &str) -> Result<Verdict, Failure> {
-    print(&format!("META0 UNKNOWN - {}\n", for_nagios(reason)), false)?;
+    print(&format!("META0 UNKNOWN - {}\n", for_nagios(reason)), false)
+        .map_err(|failure| failure.with_status(UNKNOWN))?;
     Ok(Verdict::NOT_OK.with_status(UNKNOWN))
 }
 
