@@ -317,17 +317,27 @@ fn has_cut_header(lines: &[Line], skipped: &BTreeSet<usize>) -> bool {
     read.find(|(_, line)| line.is_header).is_some_and(|(_, header)| header.is_cut)
 }
 
+/// How far the racks of a report could be compared with its rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Racks {
+    Compared,
+    /// No unambiguous row has a rack.
+    None,
+    Warning,
+    CutHeader,
+}
+
 /// Asserts that a report without a warning has each service in the rack of its row.
-fn assert_has_racks(report: &Value, lines: &[Line]) {
-    let mut notes = report["notes"].as_array().into_iter().flatten();
+fn assert_has_racks(report: &Value, lines: &[Line]) -> Racks {
+    let mut notes = report["notes"].as_array().unwrap().iter();
     if notes.any(|note| note["severity"] == "warning") {
-        return;
+        return Racks::Warning;
     }
     let text = lines.iter().map(|line| &line.text).join("\n");
     let found = services(&report["after"]);
     let skipped = skipped_lines(report);
     if has_cut_header(lines, &skipped) {
-        return;
+        return Racks::CutHeader;
     }
     let mut racks = BTreeSet::new();
     for (place, line) in lines.iter().enumerate() {
@@ -342,11 +352,13 @@ fn assert_has_racks(report: &Value, lines: &[Line]) {
         }
     }
     assert!(racks.len() <= 1, "{racks:?}:\n{text}");
+    if racks.is_empty() { Racks::None } else { Racks::Compared }
 }
 
 #[test]
 fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
     let accepted = RefCell::new(Vec::new());
+    let racks = RefCell::new(Vec::new());
     let cases = (
         lists(),
         1..3_usize,
@@ -369,13 +381,19 @@ fn each_row_is_a_service_or_is_named_and_no_other_line_is_a_service() {
             prop_assert!(!edits.is_empty() || other.is_some(), "{report}\n{text}");
         } else {
             let excuses = assert_has_rows(&report, &lines);
-            assert_has_racks(&report, &lines);
+            racks.borrow_mut().push(assert_has_racks(&report, &lines));
             accepted.borrow_mut().push(excuses);
         }
     });
     let accepted = accepted.into_inner();
     figures::coverage("accepted files", accepted.len());
     figures::quality("excused", BTreeMap::from_iter(accepted.iter().flatten().counts()));
+    let mut racks = BTreeMap::from_iter(racks.into_inner().into_iter().counts());
+    figures::coverage(
+        "files whose racks are compared",
+        racks.remove(&Racks::Compared).unwrap_or(0),
+    );
+    figures::quality("files whose racks are not compared", racks);
 }
 
 #[test]

@@ -68,6 +68,7 @@ fn tolerated_by(domains: &[usize]) -> Option<u32> {
 fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
     let mut found = 0;
     let mut grown = 0;
+    let mut stuck = 0;
     let questions = Level::ALL.into_iter().cartesian_product([1, 2]).collect_vec();
     for_all(1_000, satisfiable(Size::SMALL).mostly_default(), |instance, seed| {
         let (level, losses) = questions[usize::try_from(seed).unwrap() % questions.len()];
@@ -80,6 +81,11 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
         assert_eq!(ways.is_empty(), is_impossible);
         assert!(ways.is_sorted_by_key(|way| (is_weaker(way, &instance), cost(way))));
         for way in &ways {
+            assert!(way.outlook().plan.rules().unwrap().tolerated(level) >= losses, "{way}");
+            if keeps_stuck_base(way, &instance) {
+                stuck += 1;
+                continue;
+            }
             assert_way_outlives(way, &instance, level, losses);
             found += 1;
             grown += usize::from(!way.additions().is_empty());
@@ -87,25 +93,24 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
     });
     figures::coverage("found", found);
     figures::coverage("grown", grown);
+    figures::quality("excused by a stuck base", stuck);
 }
 
-/// The plan of a way applies, and its rules guarantee that every base survives the loss. If the way
-/// needs no new services, its plan is a plain rebalance, and its mapping does survive.
+/// A base whose quorum no plan can restore stays as it is, and survives no loss.
+fn keeps_stuck_base(way: &Way, Instance { topology, mapping, .. }: &Instance) -> bool {
+    let after = mapping.apply(&way.outlook().plan).unwrap();
+    let stuck = mapping.stuck_bases(topology);
+    stuck.iter().any(|&base| after.services_of(base).eq(mapping.services_of(base)))
+}
+
+/// The check of a way says that every base survives the loss. If the way needs no new services, its
+/// plan is a plain rebalance, and its mapping does survive.
 fn assert_way_outlives(way: &Way, instance: &Instance, level: Level, losses: u16) {
     let Instance { topology, mapping, .. } = instance;
     let rules = way.outlook().rules;
     let plan = way.outlook().plan.clone();
     let after = mapping.apply(&plan).unwrap();
     let target = plan.target(topology);
-    assert!(plan.rules().unwrap().tolerated(level) >= losses, "{rules}");
-    // A base whose quorum no plan can restore stays as it is.
-    if mapping
-        .stuck_bases(topology)
-        .iter()
-        .any(|&base| after.services_of(base).eq(mapping.services_of(base)))
-    {
-        return;
-    }
     assert!(way.outlook().report.tolerated(level) >= Some(losses.into()), "{rules}");
     if !way.additions().is_empty() {
         return;
@@ -158,7 +163,7 @@ fn a_way_is_found_if_more_replicas_exceed_the_maximum_loads() {
     let topology = topology("a=h1.v<16 b=h2.v<8 c=h3.v<8");
     let options = rebalancing(notation::rules(1, 1));
     let ways = filled(1, &["a"], "").ways_to_outlive(&topology, Level::Host, 1, &options).unwrap();
-    assert_ne!(ways, [] as [meta0::questions::Way; 0]);
+    assert!(!ways.is_empty());
 }
 
 const FIVE_HOSTS: &str = "a=h1.v b=h2.v c=h3.v d=h4.v e=h5.v";
