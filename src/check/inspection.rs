@@ -332,7 +332,7 @@ impl<'a> Inspection<'a> {
 
     /// Removes repeated services from `replicas`, and counts them as one breach.
     fn remove_duplicates(&mut self, base: Base) {
-        let repeats = self.replicas.windows(2).filter(|pair| pair[0].peer == pair[1].peer);
+        let repeats = self.replicas.array_windows().filter(|[a, b]| a.peer == b.peer);
         if repeats.clone().next().is_none() {
             return;
         }

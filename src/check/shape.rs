@@ -172,7 +172,7 @@ impl Shape {
 /// Whether ascending names have one of them twice.
 #[inline]
 fn has_repeat(row: &[MappingIndex]) -> bool {
-    row.windows(2).any(|pair| pair[0] == pair[1])
+    row.array_windows().any(|[a, b]| a == b)
 }
 
 /// The number of shapes that are remembered, a power of two. Most mappings have fewer.

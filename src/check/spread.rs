@@ -169,9 +169,8 @@ impl<'a> CappedServices<'a> {
     fn is_crowded(&self, places: &[Place]) -> bool {
         // By level, the number of replicas before the current one in its domain.
         let mut earlier = [0; 4];
-        places.windows(2).any(|pair| {
-            let current = self.at(pair[1]);
-            let previous = self.at(pair[0]);
+        places.array_windows().any(|pair| {
+            let [previous, current] = pair.map(|place| self.at(place));
             let depth = current.path.depth(previous.path);
             // At the levels that the two don't share, the current replica begins a new domain.
             earlier = array::from_fn(|level| if level < depth { earlier[level] + 1 } else { 0 });

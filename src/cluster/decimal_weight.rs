@@ -144,7 +144,7 @@ impl FromStr for DecimalWeight {
 
 /// Reads a decimal number such as `4`, `+3.64` or `.5`, in units of `1 / ONE`.
 fn read_units(text: &str) -> Option<u128> {
-    let number = text.strip_prefix('+').unwrap_or(text);
+    let number = text.trim_prefix('+');
     let (before_point, after_point) = number.split_once('.').unwrap_or((number, ""));
     let decimals = after_point.trim_end_matches('0');
     if decimals.len() > DECIMALS {

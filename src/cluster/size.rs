@@ -169,7 +169,7 @@ impl Unit {
         let mut units = words.filter(is_unit);
         units.find_map(|word| {
             let unit = word.rsplit("size").next()?.rsplit("capacity").next()?;
-            Self::named(unit.strip_prefix("in").unwrap_or(unit))
+            Self::named(unit.trim_prefix("in"))
         })
     }
 

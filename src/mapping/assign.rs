@@ -194,8 +194,8 @@ fn sorted_and_checked(base: Base, mut services: Vec<&str>) -> Result<Vec<&str>, 
     if services.first() == Some(&"") {
         return Err(AssignError::EmptyName { base });
     }
-    if let Some(pair) = services.windows(2).find(|pair| pair[0] == pair[1]) {
-        return Err(AssignError::Repeated { base, name: pair[0].to_owned() });
+    if let Some(&[name, _]) = services.array_windows().find(|[a, b]| a == b) {
+        return Err(AssignError::Repeated { base, name: name.to_owned() });
     }
     Ok(services)
 }

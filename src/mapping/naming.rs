@@ -238,7 +238,7 @@ impl<'a> Naming<'a> {
 
     /// The location that ends with a name as a list with a column for each level has it.
     pub(crate) fn locations_as_listed(self, name: &str) -> Result<Vec<String>, InputError> {
-        let suffix = name.strip_prefix("*.").unwrap_or(name);
+        let suffix = name.trim_prefix("*.");
         let domains = self.cluster.domains_like(suffix);
         let domains = domains.filter(|domain| domain.level() >= Level::Host);
         let found = domains.filter(|domain| suffix.contains('.') && ends_as_listed(domain, suffix));
@@ -281,7 +281,7 @@ impl<'a> Naming<'a> {
 
     /// The location that ends with a name. Fails if there are several, unless `*.` asks for all.
     fn locations_ending_with(self, name: &str) -> Result<Vec<String>, InputError> {
-        let suffix = name.strip_prefix("*.").unwrap_or(name);
+        let suffix = name.trim_prefix("*.");
         let has_suffix = |location: &&str| {
             location.strip_suffix(suffix).is_some_and(|coarser| coarser.ends_with('.'))
         };

@@ -206,7 +206,7 @@ impl Course {
 
     /// The services that the base gets after its first `done` changes, in order.
     fn receivers_after(&self, done: usize) -> impl Iterator<Item = &String> {
-        self.rows[done..].windows(2).flat_map(|pair| pair[1].difference(&pair[0]))
+        self.rows[done..].array_windows().flat_map(|[before, after]| after.difference(before))
     }
 
     /// Whether each row from the index `first` on has a quorum.

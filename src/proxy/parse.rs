@@ -32,7 +32,7 @@ pub(super) fn read_answer(form: Form, http_status: u16, body: &[u8]) -> Answer {
 
 fn is_page(body: &[u8]) -> bool {
     let byte_order_mark = "\u{FEFF}".as_bytes();
-    let content = body.strip_prefix(byte_order_mark).unwrap_or(body);
+    let content = body.trim_prefix(byte_order_mark);
     content.trim_ascii_start().starts_with(b"<")
 }
 

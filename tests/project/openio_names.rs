@@ -17,7 +17,7 @@ fn pairs() -> Vec<(String, String)> {
     let pairs =
         rows.flat_map(|(theirs, ours)| names(theirs).into_iter().cartesian_product(names(ours)));
     let pairs = pairs.collect_vec();
-    assert_ne!(pairs, [] as [(String, String); 0]);
+    assert!(!pairs.is_empty());
     pairs
 }
 

@@ -37,7 +37,7 @@ fn the_example_of_the_readme_is_that_of_the_crate() {
     let docs = read("src/lib.rs")
         .lines()
         .filter_map(|line| line.strip_prefix("//!"))
-        .map(|line| line.strip_prefix(' ').unwrap_or(line))
+        .map(|line| line.trim_prefix(' '))
         .join("\n");
     assert!(docs.contains(&format!("```\n{example}```\n")));
 }

@@ -1,5 +1,6 @@
 //! The search for files before a first mapping, on namespaces that are too large to simulate.
 
+use std::assert_matches;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -77,9 +78,7 @@ fn the_only_file_of_a_namespace_is_found_in_its_last_base() {
 
     let (objection, requests) = check_with(3, status, "");
 
-    assert!(
-        matches!(objection, Some(RunError::LostMapping { base, .. }) if base.index() == 0xFFFF)
-    );
+    assert_matches!(objection, Some(RunError::LostMapping { base, .. }) if base.index() == 0xFFFF);
     assert!(requests <= 65_536 + 3 + 12, "{requests}");
 }
 
@@ -98,7 +97,7 @@ fn each_base_and_each_of_many_services_is_asked_with_a_bounded_number_of_request
 
     let of_last = |name: &str| if name == "s9:1" { json!({"status": 200}) } else { no_file() };
     let (objection, _) = check(1_000, of_last);
-    assert!(matches!(objection, Some(RunError::LostMapping { service, .. }) if service == "s9:1"));
+    assert_matches!(objection, Some(RunError::LostMapping { service, .. }) if service == "s9:1");
 }
 
 #[test]
@@ -111,7 +110,7 @@ fn an_error_does_not_show_that_a_service_has_no_file() {
     for error in errors {
         let (objection, _) =
             check(3, |name| if name == "s1:1" { error.clone() } else { no_file() });
-        assert!(matches!(objection, Some(RunError::UnseenMeta1 { .. })), "{error}: {objection:?}");
+        assert_matches!(objection, Some(RunError::UnseenMeta1 { .. }), "{error}: {objection:?}");
     }
 }
 
@@ -127,9 +126,7 @@ fn a_namespace_without_containers_is_known_by_the_references_of_its_indexes() {
 
         let (objection, _) = check_with(3, status, "");
 
-        assert!(
-            matches!(objection, Some(RunError::LostMapping { base, .. }) if base.to_string() == used)
-        );
+        assert_matches!(objection, Some(RunError::LostMapping { base, .. }) if base.to_string() == used);
     }
 }
 
@@ -137,6 +134,6 @@ fn a_namespace_without_containers_is_known_by_the_references_of_its_indexes() {
 fn a_request_that_is_rejected_skips_no_check() {
     for failing in ["/config", "type=meta2", "type=rawx"] {
         let (objection, _) = check_with(3, |_, _| no_file(), failing);
-        assert!(matches!(objection, Some(RunError::Proxy { .. })), "{failing}: {objection:?}");
+        assert_matches!(objection, Some(RunError::Proxy { .. }), "{failing}: {objection:?}");
     }
 }

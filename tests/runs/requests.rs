@@ -1,5 +1,6 @@
 //! The requests of OpenIO's clients: their form in HTTP, and their answers.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -216,7 +217,7 @@ fn a_write_that_a_peer_rejects_is_not_done() {
     assert_eq!(request.answer(204, b""), Answer::Done);
     assert_eq!(request.answer(200, b"{}"), Answer::Done);
     let found = answer(request, 200, &json!({"a": peer(431, &json!(""))}));
-    assert!(matches!(found, Answer::Peers(peers) if peers["a"].status == 431));
+    assert_matches!(found, Answer::Peers(peers) if peers["a"].status == 431);
 }
 
 #[test]
@@ -231,7 +232,7 @@ fn settings_and_facts_are_read() {
 
     let found =
         answer(Admin::ServiceGetInfo { service: service() }, 200, &json!({"cache": {"hot": 3}}));
-    assert!(matches!(found, Answer::Facts(facts) if facts["cache"]["hot"] == 3));
+    assert_matches!(found, Answer::Facts(facts) if facts["cache"]["hot"] == 3);
 
     let balance =
         Admin::ServiceBalanceElections { service: service(), max: 9, inactivity: Duration::MAX };
@@ -266,7 +267,7 @@ fn the_http_status_says_whether_a_reference_is_new() {
     });
     assert_eq!(create.answer(201, b""), Answer::Created(true));
     assert_eq!(create.answer(202, b""), Answer::Created(false));
-    assert!(matches!(create.answer(200, b""), Answer::Unreadable { .. }));
+    assert_matches!(create.answer(200, b""), Answer::Unreadable { .. });
 }
 
 #[test]
@@ -274,8 +275,8 @@ fn only_the_status_406_means_that_a_reference_is_missing() {
     let has = |status, body| answer(Directory::Has(reference()), status, &body);
     assert_eq!(has(200, json!({"srv": []})), Answer::Exists(true));
     assert_eq!(has(404, json!({"status": 406, "message": "m"})), Answer::Exists(false));
-    assert!(matches!(has(404, json!({"status": 404})), Answer::Error { status: 404, .. }));
-    assert!(matches!(has(200, json!({})), Answer::Unreadable { .. }));
+    assert_matches!(has(404, json!({"status": 404})), Answer::Error { status: 404, .. });
+    assert_matches!(has(200, json!({})), Answer::Unreadable { .. });
 }
 
 #[test]
@@ -308,9 +309,9 @@ fn the_mapping_and_the_services_are_read() {
 
     let body = json!([{"addr": "h:1", "score": 80, "tags": {}}]);
     let list = |without_location| answer(Meta0::Services { without_location }, 200, &body);
-    assert!(matches!(list(MissingLocation::Refuse), Answer::Unreadable { .. }));
+    assert_matches!(list(MissingLocation::Refuse), Answer::Unreadable { .. });
     let found = list(MissingLocation::UseHost);
-    assert!(matches!(found, Answer::Services(list) if list.services()[0].score() == 80));
+    assert_matches!(found, Answer::Services(list) if list.services()[0].score() == 80);
 }
 
 #[test]

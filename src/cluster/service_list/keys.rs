@@ -38,7 +38,7 @@ impl SizeKey {
         let rest = without_fillers(after_word);
         let has_fillers = word != letters || rest != after_word;
 
-        let unit = rest.strip_prefix("in").unwrap_or(rest);
+        let unit = rest.trim_prefix("in");
         // French has `Go` and `Gio`.
         let is_unit = match unit.strip_prefix(['k', 'm', 'g', 't', 'p']) {
             Some(bytes) => ["", "b", "o", "i", "ib", "io"].contains(&bytes),

@@ -109,7 +109,7 @@ pub fn read_services<'a>(
 ) -> Result<ServiceList, ServiceListError> {
     let text = std::str::from_utf8(json.as_ref())
         .map_err(|source| ServiceListError::NotUtf8 { offset: source.valid_up_to(), source })?;
-    let json = text.strip_prefix('\u{FEFF}').unwrap_or(text);
+    let json = text.trim_prefix('\u{FEFF}');
 
     let source = match read_entries(json) {
         Ok(entries) => {

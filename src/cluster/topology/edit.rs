@@ -246,7 +246,7 @@ impl Topology {
     /// effect. `O(services)`.
     #[must_use]
     pub fn has_weights(&self) -> bool {
-        self.services.windows(2).any(|pair| pair[0].weight() != pair[1].weight())
+        self.services.array_windows().any(|[a, b]| a.weight() != b.weight())
     }
 
     /// Whether the racks say nothing more than the sites: each site is one rack, and at least one of

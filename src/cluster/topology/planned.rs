@@ -138,5 +138,5 @@ impl Service {
 /// The name of a service in a sentence: its address, or the location of a planned service.
 #[must_use]
 pub fn service_label(address: &str) -> &str {
-    address.strip_prefix(PLANNED_PREFIX).unwrap_or(address)
+    address.trim_prefix(PLANNED_PREFIX)
 }

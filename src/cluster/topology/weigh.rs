@@ -49,8 +49,7 @@ impl Topology {
         let old = self.sorted_by_location(old);
         let new = self.sorted_by_location(new);
         let old_services: Vec<_> = old.iter().map(|&service| self.at(service).clone()).collect();
-        let are_weights_equal =
-            old_services.windows(2).all(|pair| pair[0].weight() == pair[1].weight());
+        let are_weights_equal = old_services.array_windows().all(|[a, b]| a.weight() == b.weight());
         // Without pairs, it is unknown which weight belongs to which replacement.
         if !are_weights_equal && old.len() != new.len() {
             return self;

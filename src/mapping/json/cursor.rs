@@ -16,7 +16,7 @@ pub(super) struct TextCursor<'a> {
 
 impl<'a> TextCursor<'a> {
     pub(super) fn new(text: &'a [u8]) -> Self {
-        Self { rest: text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text) }
+        Self { rest: text.trim_prefix(BYTE_ORDER_MARK) }
     }
 
     /// Whether only white space is left.

@@ -45,7 +45,7 @@ struct ThoroughReader<'a> {
 
 impl<'a> ThoroughReader<'a> {
     fn run(mut self) -> Result<Document, JsonError> {
-        let text = self.text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(self.text);
+        let text = self.text.trim_prefix(BYTE_ORDER_MARK);
         let mut parser = serde_json::Deserializer::from_str(text);
         let result = parser.deserialize_map(&mut self);
         if let Some(error) = self.entry_error {

@@ -145,7 +145,7 @@ impl Plan {
     /// ```
     pub fn from_json(text: impl AsRef<[u8]>) -> Result<Self, PlanFileError> {
         let text = text.as_ref();
-        let json = text.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(text);
+        let json = text.trim_prefix("\u{FEFF}".as_bytes());
         let Object(keys) = serde_json::from_slice::<Object<Keys>>(json).map_err(|error| {
             // Tracking the path takes time, so only a rejected text is read in this way.
             let mut track = Track::new();

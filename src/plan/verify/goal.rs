@@ -264,7 +264,7 @@ fn repeated_names<'a>(
     mapping: &'a PrefixMapping,
     row: &'a [MappingIndex],
 ) -> impl Iterator<Item = &'a str> {
-    row.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| mapping.name(pair[0]))
+    row.array_windows().filter(|[a, b]| a == b).map(|&[name, _]| mapping.name(name))
 }
 
 /// For each service, the number of its bases that count. `is_counted` gets the index of a base.

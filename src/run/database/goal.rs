@@ -84,7 +84,7 @@ impl Goal<'_> {
 
     /// Whether one change of the plan leads from the row `before` to the row `after`.
     pub(super) fn has_change(&self, before: &Peers, after: &Peers) -> bool {
-        self.course.rows.windows(2).any(|rows| rows[0] == *before && rows[1] == *after)
+        self.course.rows.array_windows().any(|[from, to]| from == before && to == after)
     }
 
     /// The number of changes for which a service stays in this row.

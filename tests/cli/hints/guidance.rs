@@ -1,5 +1,6 @@
 //! Notes, hints and plan summaries say what is true of the input, and lead to the next command.
 
+use std::assert_matches;
 use std::fs;
 
 use serde_json::{Value, json};
@@ -32,7 +33,7 @@ fn cluster(location: &str) -> TempDir {
 fn run(folder: &TempDir, arguments: &str) -> String {
     let output = meta0(arguments).current_dir(folder).output().unwrap();
     let text = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
-    assert!(matches!(output.status.code(), Some(0 | 1)), "{arguments}: {text}");
+    assert_matches!(output.status.code(), Some(0 | 1), "{arguments}: {text}");
     text
 }
 

@@ -71,7 +71,7 @@ fn a_rule_for_a_missing_level_names_a_looser_one_that_works() {
     );
     let mut hints = error.lines().filter_map(|line| line.strip_prefix("  hint: "));
     let option = hints.find_map(|hint| hint.strip_suffix(" gives a plan")).expect(&error);
-    assert_eq!(notes("location", HOSTS, option), Vec::<Value>::new());
+    assert!(notes("location", HOSTS, option).is_empty());
 }
 
 #[test]

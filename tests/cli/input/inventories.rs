@@ -127,7 +127,7 @@ fn an_ignored_column_is_a_warning_if_it_may_matter() {
         assert_eq!(severities(&report_of(&list, ""), name), [severity], "{list}");
     }
     let own = "Addr,Volume,Location,Score,Locked,tb\na:1,/srv,h.d,9,False,4";
-    assert_eq!(severities(&report_of(own, "--weight-from tb"), "column"), [] as [&str; 0]);
+    assert!(severities(&report_of(own, "--weight-from tb"), "column").is_empty());
 }
 
 #[test]

@@ -22,7 +22,7 @@ fn each_question_of_the_manual_is_answered_as_it_says() {
     let text = read("docs/usage.md");
     let (_, table) = text.split_once("| question | `meta0 …` | answer |\n|---|---|---|\n").unwrap();
     let rows: Vec<_> = table.lines().take_while(|line| line.starts_with('|')).collect();
-    assert_ne!(rows, [] as [&str; 0]);
+    assert!(!rows.is_empty());
     for row in rows {
         let (_, _, command, wanted, _) = row.split('|').map(str::trim).collect_tuple().unwrap();
         let command = command.trim_matches('`').replace("fixtures/", "@");
@@ -88,7 +88,7 @@ fn the_first_steps_show_what_the_commands_of_the_readme_print() {
 #[test]
 fn the_recipes_work_in_their_order() {
     let folder = tempfile::tempdir().unwrap();
-    assert_ne!(follow("docs/recipes.md", folder.path()), [] as [String; 0]);
+    assert!(!follow("docs/recipes.md", folder.path()).is_empty());
 }
 
 /// The cells of the table of `usage.md` with this start of its header, without their code marks.

@@ -135,7 +135,7 @@ fn each_monitor_fails_for_bases_on_neighbours_and_the_repair_is_a_gain() {
 
     assert!(cluster.text("check", 1).starts_with("NOT OK: "));
     assert!(cluster.text("check --format nagios", 1).contains("WARNING"));
-    assert_ne!(cluster.text("check --cron", 1), "");
+    assert!(!cluster.text("check --cron", 1).is_empty());
     let gauges = cluster.command("check --format prometheus").output().unwrap().stdout;
     assert!(String::from_utf8(gauges).unwrap().contains("\nmeta0_ok 0\n"));
 

@@ -1,6 +1,7 @@
 //! Options that describe a cluster: every command accepts all of them, and each makes a difference
 //! wherever it can.
 
+use std::assert_matches;
 use std::fs;
 
 use meta0::{BootstrapOptions, PrefixMapping, Rules};
@@ -186,7 +187,7 @@ fn every_command_accepts_a_whole_description() {
     ] {
         let output = meta0(&format!("{command} {ALL}")).current_dir(&folder).output().unwrap();
         let errors = String::from_utf8(output.stderr).unwrap();
-        assert!(matches!(output.status.code(), Some(0 | 1)), "{command}: {errors}");
+        assert_matches!(output.status.code(), Some(0 | 1), "{command}: {errors}");
         // `rules` says that the list has no sizes to store.
         assert_eq!(errors.is_empty(), command != "rules", "{command}: {errors}");
     }

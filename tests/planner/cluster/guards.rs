@@ -89,7 +89,7 @@ fn a_truncated_dump_other_digits_and_other_replicas_are_mistakes() {
 #[test]
 fn a_plan_that_puts_quorums_into_the_backup_site_is_less_safe() {
     let before = bootstrap(&sites(6, 3));
-    assert_eq!(bases_with(&before, 2, 'b'), [] as [meta0::Base; 0]);
+    assert!(bases_with(&before, 2, 'b').is_empty());
 
     let grown = sites(6, 4);
     let plan = before.rebalance(&grown, &options()).unwrap();

@@ -1,5 +1,7 @@
 //! Tests rules files, and the changes of rules in scenario files, on examples.
 
+use std::assert_matches;
+
 use serde_json::json;
 
 use meta0::files::{Degradation, RulesFile};
@@ -191,7 +193,7 @@ fn an_assigned_topology_is_refused_if_it_lacks_the_tag_with_the_weights() {
     let mut setup = file.apply(services, &mapping).unwrap();
     setup.topology = setup.topology.with(Service::new("c", "h3.d".parse().unwrap())).unwrap();
     let mistakes = setup.review(&Wish::rebalance()).unwrap().mistakes;
-    assert!(matches!(mistakes[..], [meta0::review::Mistake::NoSize { .. }]), "{mistakes:?}");
+    assert_matches!(mistakes[..], [meta0::review::Mistake::NoSize { .. }]);
     setup.topology = topology("a=h1.d b=h2.d");
     assert!(setup.review(&Wish::rebalance()).is_err());
 }

@@ -6,6 +6,7 @@ mod random;
 mod readers;
 mod resolved;
 
+use std::assert_matches;
 use std::error::Error as _;
 
 use itertools::Itertools;
@@ -135,7 +136,7 @@ fn a_document_that_exceeds_the_size_limits_is_refused() {
     };
     assert_eq!(with_names(65_535, 32).unwrap().names().len(), 65_535);
     let error = with_names(65_536, 32).unwrap_err();
-    assert!(matches!(error, JsonError::Limit { limit: Limit::Services, .. }), "{error}");
+    assert_matches!(error, JsonError::Limit { limit: Limit::Services, .. });
     assert_eq!(
         with_names(33, 33).unwrap_err().to_string(),
         "key \"0000\" at byte 191: the limit of 32 replicas is exceeded"
@@ -215,7 +216,7 @@ fn each_prefix_has_to_agree_with_the_first_of_its_base() {
         for second in first + 1..first + 16 {
             let text = format!(r#"{{"{first:04X}": ["a"], "{second:04X}": ["b"], "0020": ["a"]}}"#);
             let read = PrefixMapping::from_json(&text, digits(3));
-            assert!(matches!(read, Err(JsonError::Siblings { .. })), "{text}");
+            assert_matches!(read, Err(JsonError::Siblings { .. }));
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A controller that takes each next step gets through ordinary events without a person.
 
+use std::assert_matches;
 use std::num::NonZeroU16;
 use std::ops::Range;
 
@@ -177,9 +178,7 @@ fn a_blocked_rebalance_leaves_the_repair_and_shows_its_objection() {
     let step = review.next_step().unwrap();
     assert!(step.changes().all(|change| change.from == Some("h0d0")));
     assert_eq!(step.moves(), setup.mapping.managed_bases("h0d0").count());
-    assert!(
-        matches!(review.objection(), Some(Objection::Drawback(loss)) if loss.concern == Concern::QuorumLoss)
-    );
+    assert_matches!(review.objection(), Some(Objection::Drawback(loss)) if loss.concern == Concern::QuorumLoss);
     assert!(rebalance(&blocked(&[])).next_step().is_err());
 }
 

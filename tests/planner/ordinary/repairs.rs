@@ -1,5 +1,6 @@
 //! A controller repairs each base by itself: those that need a person delay no others.
 
+use std::assert_matches;
 use std::num::NonZeroU32;
 
 use itertools::Itertools;
@@ -147,7 +148,7 @@ fn the_objection_names_the_bases_without_a_quorum_that_a_step_leaves_out() {
 fn dead_bases_stop_a_repair_only_if_the_list_lacks_their_services() {
     let (topology, mapping) = with_dead_hosts(3);
     let review = rebalance(&topology, &mapping, RebalanceOptions::default());
-    assert!(matches!(review.objection(), Some(Objection::Mistake(Mistake::DeadBases { .. }))));
+    assert_matches!(review.objection(), Some(Objection::Mistake(Mistake::DeadBases { .. })));
     assert!(review.approved_plan().is_err() && review.next_step().unwrap().moves() > 0);
 
     let up = topology.services().iter().filter(|service| service.is_up());

@@ -1,5 +1,7 @@
 //! A nearly full disk gets no further bases, through each entrance.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::input::ServiceList;
@@ -103,7 +105,7 @@ fn a_service_without_a_location_delays_no_repair_and_gets_no_replica() {
         .setup(&live.with_up("h0d0", false).unwrap(), cluster.bootstrap(digits(2), 0))
         .unwrap();
     let review = setup.review(&Wish::rebalance()).unwrap();
-    assert!(matches!(review.objection(), Some(Objection::Mistake(Mistake::NoLocation { .. }))));
+    assert_matches!(review.objection(), Some(Objection::Mistake(Mistake::NoLocation { .. })));
     let after = setup.mapping.apply(review.next_step().unwrap()).unwrap();
     assert_eq!(["h0d0", "new"].map(|name| after.managed_bases(name).count()), [0, 0]);
 }

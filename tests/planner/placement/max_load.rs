@@ -2,6 +2,7 @@
 //!
 //! To check such an error, a test raises the maximum loads step by step, until a judge finds room.
 
+use std::assert_matches;
 use std::num::NonZeroU32;
 
 use itertools::Itertools;
@@ -268,7 +269,7 @@ fn a_decommission_names_no_maximum_if_a_replica_has_no_place_anyway() {
     let before = mapping(1, "0: a b c | 1: a b c | 2: a c d");
     let options = decommissioning(notation::rules(3, 1)).hold(["d"]);
     let refused = before.decommission(&topology, ["a"], &options);
-    assert!(matches!(refused, Err(DecommissionError::NowhereToGo { .. })), "{refused:?}");
+    assert_matches!(refused, Err(DecommissionError::NowhereToGo { .. }));
 }
 
 /// `new` has room for one base. Base 1 can go nowhere else, since `c` is on the host of `b`,
@@ -298,7 +299,7 @@ fn replacing_only_one_service_needs_room_only_for_its_replicas() {
     assert_eq!(plan.moves(), 2);
 
     let refused = before.replace(&topology, pairs, &options.only(false));
-    assert!(matches!(refused, Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_)))));
+    assert_matches!(refused, Err(ReplaceError::Rebalance(RebalanceError::Unsatisfiable(_))));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! A replica that is down is replaced if any service has room for it.
 
+use std::assert_matches;
 use std::num::NonZeroU32;
 
 use itertools::Itertools;
@@ -175,7 +176,5 @@ fn without_a_replica_that_is_down_too_little_room_is_an_error() {
     let before = filled(1, &["c"], "");
     let options = RebalanceOptions::new(Rules::new(1).unwrap()).drain(["c"]);
     let refused = before.rebalance(&topology("a=h1<4 b=h2<4 c=h3"), &options);
-    assert!(
-        matches!(refused, Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(8))
-    );
+    assert_matches!(refused, Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(8));
 }

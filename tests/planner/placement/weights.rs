@@ -2,6 +2,8 @@
 //!
 //! Most tests give the services of a random cluster other weights, and compare the results.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use meta0::input::DecimalWeight;
 use meta0::plans::VerifyError;
@@ -115,7 +117,7 @@ fn a_plan_supplies_its_weights_to_a_topology_without_weights() {
         if topology.has_weights() {
             let other_weights = with_weights(&topology, |service| service.weight().get() + 1);
             let refused = plan.verify(&mapping, &other_weights).unwrap_err();
-            assert!(matches!(refused, VerifyError::Weight { .. }), "{refused}");
+            assert_matches!(refused, VerifyError::Weight { .. });
         }
     });
 }

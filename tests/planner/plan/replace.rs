@@ -1,6 +1,8 @@
 //! Tests `replace`, in which new services take the replicas of old ones. Random replacements are
 //! compared with a rebalance or a decommission, and examples cover the special cases.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use meta0::operations::{ReaddressError, ReplaceError, ReplaceOptions};
 use meta0::{
@@ -107,7 +109,7 @@ fn a_service_is_not_replaced_in_a_base_that_would_then_break_a_rule() {
     plan.verify(&before, &topology).unwrap();
 
     let after = before.apply(&plan).unwrap();
-    assert_eq!(after.bases_without_quorum(&topology), [] as [meta0::Base; 0]);
+    assert!(after.bases_without_quorum(&topology).is_empty());
     assert_eq!(after.count_bases_by_service().find(|(name, _)| *name == "b"), Some(("b", 16)));
 }
 
@@ -321,7 +323,7 @@ fn a_replica_that_does_not_fit_its_new_service_goes_elsewhere_or_is_refused() {
     assert_eq!(moves, [(Some("dead"), Some("d"), 1), (Some("dead"), Some("n"), 15)]);
 
     let error = replace_holding(&["c", "d"]).unwrap_err();
-    assert!(matches!(error, ReplaceError::Decommission(DecommissionError::NowhereToGo { .. })));
+    assert_matches!(error, ReplaceError::Decommission(DecommissionError::NowhereToGo { .. }));
 }
 
 #[test]

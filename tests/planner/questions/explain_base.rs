@@ -32,7 +32,7 @@ fn moves_to_force(instance: &Instance, explained: &ExplainedBase, to: &str) -> u
     let Instance { mapping, rules, tolerance, .. } = instance;
     let base = explained.base;
     let options = rebalancing(*rules).tolerance(*tolerance).hold_bases([base]);
-    assert_ne!(explained.replicas, [] as [meta0::questions::Replica; 0]);
+    assert!(!explained.replicas.is_empty());
 
     let mut fewest = usize::MAX;
     for replica in &explained.replicas {

@@ -1,6 +1,8 @@
 //! The order in which a limited plan repairs bases, and the replicas that these bases keep. Most
 //! tests use a fixed cluster of 16 bases.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use meta0::{Level, PrefixMapping, RebalanceOptions, Topology};
 use rand::SeedableRng;
@@ -57,7 +59,7 @@ fn a_limit_deletes_no_live_copy_while_another_is_held_and_down() {
         let plan = mapping.rebalance(&topology, &options.clone().max_moves(max_moves)).unwrap();
         assert_eq!(plan.moves(), max_moves);
         assert_eq!(plan.removals(), 0);
-        assert_eq!(mapping.apply(&plan).unwrap().dead_bases(&topology), [] as [meta0::Base; 0]);
+        assert!(mapping.apply(&plan).unwrap().dead_bases(&topology).is_empty());
     }
 }
 
@@ -106,7 +108,7 @@ fn a_limit_leaves_a_crowded_base_as_many_replicas_as_it_had() {
     let options = rebalancing(rules(2, 1)).hold(["c"]).max_moves_per_base(1);
     let after = rebalanced(&mapping, &topology, &options);
     let row = after.services_of(base(digits(1), "3")).collect_vec();
-    assert!(matches!(row[..], ["a", "d" | "e"]), "{row:?}");
+    assert_matches!(row[..], ["a", "d" | "e"]);
 }
 
 /// Bases 0 and 1 stay invalid while `d` is held. So 8 and 9 come first.

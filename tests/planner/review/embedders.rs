@@ -1,6 +1,8 @@
 //! The documented promises of `Setup` and `Review`, tested as a program that embeds the library
 //! would use them.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use meta0::files::{RulesFile, Setup};
 use meta0::questions::{Round, Scenario};
@@ -89,7 +91,7 @@ fn dead_bases_keep_their_services_after_an_edit() {
     setup.options = options();
     let is_dead = |base: &_| setup.mapping.services_of(*base).all(|name| name.ends_with('1'));
     let dead = digits(2).bases().filter(is_dead).collect_vec();
-    assert_ne!(dead, [] as [meta0::Base; 0]);
+    assert!(!dead.is_empty());
 
     let review = setup.review(&Wish::rebalance()).unwrap();
     assert!(review.plan.changed_bases().all(|base| !dead.contains(&base)));
@@ -167,7 +169,7 @@ fn a_short_list_of_services_is_a_mistake_in_the_advice_too() {
     let mut setup = balanced(THREE_SITES);
     setup.topology = setup.topology.without_named(["a1"]).unwrap();
     let review = setup.review(&Wish::check()).unwrap();
-    assert!(matches!(review.mistakes[..], [Mistake::UnknownServices { .. }]));
+    assert_matches!(review.mistakes[..], [Mistake::UnknownServices { .. }]);
     assert!(!review.advice.is_empty());
     for advice in &review.advice {
         assert_eq!(advice.review.mistakes, review.mistakes);
@@ -181,7 +183,7 @@ fn a_mapping_without_half_of_its_bases_is_not_approved() {
     for wish in [Wish::rebalance(), Wish::check(), Wish::decommission(["a1"])] {
         let review = setup.review(&wish).unwrap();
         let objection = review.approved_plan().unwrap_err();
-        assert!(matches!(objection, Objection::Mistake(Mistake::MissingBases { .. })), "{wish:?}");
+        assert_matches!(objection, Objection::Mistake(Mistake::MissingBases { .. }));
         assert_ne!(review.verdict, Verdict::Ok, "{wish:?}");
     }
 }
@@ -251,7 +253,7 @@ fn growing_from_3_services_is_no_mistake_if_the_rules_state_the_digits() {
     let dump = filled(1, &["a", "b", "c"], "").to_json();
     let setup = RulesFile::default().apply(&services, &dump).unwrap();
     let mistakes = setup.review(&Wish::rebalance()).unwrap().mistakes;
-    assert!(matches!(mistakes[..], [Mistake::FewerDigits { .. }]));
+    assert_matches!(mistakes[..], [Mistake::FewerDigits { .. }]);
 }
 
 #[test]

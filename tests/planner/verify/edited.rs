@@ -1,6 +1,8 @@
 //! Tests single checks of `Plan::verify`. Each example edits the file of a valid plan, so that it
 //! is consistent and has exactly one fault.
 
+use std::assert_matches;
+
 use meta0::plans::{Verified, VerifyError};
 use meta0::{Plan, PrefixMapping, Strategy, Topology};
 use serde_json::{Value, json};
@@ -51,7 +53,7 @@ impl Example {
     #[track_caller]
     fn assert_unsafe(&self, changes: &[&str]) {
         let result = self.verify_with(changes);
-        assert!(matches!(result, Err(VerifyError::Unsafe { .. })), "{result:?}");
+        assert_matches!(result, Err(VerifyError::Unsafe { .. }));
     }
 }
 
@@ -98,7 +100,7 @@ fn a_base_may_not_get_a_service_that_it_already_has() {
     let example = Example { topology, before, plan };
     example.assert_accepts(&[&planned_change]);
     let result = example.verify_with(&[&planned_change, "1000: - -> b"]);
-    assert!(matches!(result, Err(VerifyError::Changed { .. })), "{result:?}");
+    assert_matches!(result, Err(VerifyError::Changed { .. }));
 }
 
 #[test]
@@ -138,6 +140,6 @@ fn the_penalty_for_missed_bands_may_not_be_claimed_as_moves() {
         file["lower_bound"] = json!(u64::try_from(claimed).unwrap());
         file["minimal"] = json!(false);
         let result = Plan::from_json(file.to_string()).unwrap().verify(&before, &topology);
-        assert!(matches!(result, Err(VerifyError::LowerBound { .. })), "{claimed}: {result:?}");
+        assert_matches!(result, Err(VerifyError::LowerBound { .. }), "{claimed}: {result:?}");
     }
 }

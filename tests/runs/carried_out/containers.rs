@@ -1,5 +1,6 @@
 //! Single runs on containers: what is left alone, indexes, and half-changed containers.
 
+use std::assert_matches;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -165,7 +166,7 @@ fn a_peer_that_dies_during_a_move_can_be_replaced() {
     player.drive(&mut Runs::of([moving("a:1", Some("d:1"))]), &kill).unwrap();
     player.stage.namespace.stop("b:1");
     let stuck = outcomes(&mut player, moving("a:1", None));
-    assert!(matches!(stuck[..], [Outcome::Stuck { half_changed: true, .. }]), "{stuck:?}");
+    assert_matches!(stuck[..], [Outcome::Stuck { half_changed: true, .. }]);
     // This run is stopped after it has taken over the mark of the other.
     player.drive(&mut Runs::of([moving("b:1", None)]), &[(45, Incident::Stop)]).unwrap();
     assert!(
@@ -268,10 +269,10 @@ fn a_dry_run_only_reads() {
 fn an_unknown_service_and_a_missing_index_are_refused() {
     let mut player = player(1);
     for run in [moving("x:1", None), moving("a:1", Some("x:1"))] {
-        assert!(matches!(play(&mut player, run).0, Err(RunError::NoSuchService { .. })));
+        assert_matches!(play(&mut player, run).0, Err(RunError::NoSuchService { .. }));
     }
     player.stage.namespace.rdirs.iter_mut().for_each(|rdir| rdir.indexes.clear());
-    assert!(matches!(play(&mut player, moving("a:1", None)).0, Err(RunError::NoIndex { .. })));
+    assert_matches!(play(&mut player, moving("a:1", None)).0, Err(RunError::NoIndex { .. }));
     assert_eq!(player.stage.namespace.holders(base(0)), (0..3).collect::<Set>());
 }
 
@@ -281,7 +282,7 @@ fn a_master_whose_file_is_deleted_gives_way_and_fetches_it() {
     let namespace = &mut player.stage.namespace;
     namespace.delete_file_unnoticed(base(0), namespace.master(base(0)).unwrap());
     let run = maintenance(Operation::Rebuild { service: Some("a:1".to_owned()) });
-    assert!(matches!(outcomes(&mut player, run)[..], [Outcome::Rebuilt { .. }]));
+    assert_matches!(outcomes(&mut player, run)[..], [Outcome::Rebuilt { .. }]);
     let namespace = &player.stage.namespace;
     assert!(
         (0..3).all(
@@ -383,7 +384,7 @@ fn an_operation_without_a_meaning_is_refused() {
         moving("rack", None),
         Maintenance::new(operation, &options().back(true), 0),
     ] {
-        assert!(matches!(play(&mut player, run).0, Err(RunError::InvalidOperation { .. })));
+        assert_matches!(play(&mut player, run).0, Err(RunError::InvalidOperation { .. }));
     }
     assert_eq!(outcomes(&mut player, moving("a.d1", Some("d"))), [moved("d:1")]);
 }
@@ -414,10 +415,7 @@ fn a_full_receiver_is_tried_once_while_another_has_room() {
     assert!(player.routes.iter().filter(|it| *it == "admin/copy").count() <= 4 + 3);
     player.stage.namespace.defects.full.insert(6);
     let stuck = outcomes(&mut player, moving("a:1", None));
-    assert!(
-        matches!(stuck[..], [Outcome::Stuck { reason: Hindrance::Refused { .. }, .. }]),
-        "{stuck:?}"
-    );
+    assert_matches!(stuck[..], [Outcome::Stuck { reason: Hindrance::Refused { .. }, .. }]);
 }
 
 #[test]
@@ -479,10 +477,7 @@ fn an_io_error_is_no_missing_file() {
     let mut runs = WithIoErrors(Runs::of([of(moving("d:1", None), [0])]));
     player(1).drive(&mut runs, &[]).unwrap();
     let outcome = &runs.0.handled[0].outcome;
-    assert!(
-        matches!(outcome, Outcome::Stuck { reason: Hindrance::DiskFails { .. }, .. }),
-        "{outcome}"
-    );
+    assert_matches!(outcome, Outcome::Stuck { reason: Hindrance::DiskFails { .. }, .. });
 }
 
 /// A rebuild only reads files, and a move doesn't visit the containers that have left.

@@ -1,5 +1,6 @@
 //! Containers that a client deletes during their move, and the properties that moves leave.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
@@ -203,10 +204,7 @@ fn a_new_container_that_inherits_the_copy_is_named_and_keeps_its_writes() {
         let (mut player, handled) = disturbed(deletion, Release::Master, &[]);
         let namespace = &mut player.stage.namespace;
         let story = format!("{}{handled:?}", namespace.trace.take().unwrap());
-        assert!(
-            matches!(handled.outcome, Outcome::Stuck { reason: Hindrance::Undeleted, .. }),
-            "{story}"
-        );
+        assert_matches!(handled.outcome, Outcome::Stuck { reason: Hindrance::Undeleted, .. });
         let kept = namespace.on_disks(base(0), namespace.row(base(0)));
         assert!((namespace.acknowledged(base(0)) - &kept).is_empty(), "{story}");
     }

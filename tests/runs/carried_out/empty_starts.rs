@@ -1,5 +1,6 @@
 //! A dead base starts empty, and returns to its data.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use itertools::iproduct;
@@ -67,7 +68,7 @@ fn a_meta0_that_begins_to_hang_during_the_run_stops_an_empty_start() {
     let subject = player.stage.subjects[0];
     let outcome = player.play(&options(), &[(comparison, Incident::FreezeMeta0(1))]).unwrap();
     assert_eq!(player.stage.namespace.row(subject.base), subject.old, "{routes:?}");
-    assert!(matches!(outcome.unwrap().unwrap().stuck[0].reason, Hindrance::Meta0Hangs { .. }));
+    assert_matches!(outcome.unwrap().unwrap().stuck[0].reason, Hindrance::Meta0Hangs { .. });
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Single runs: plans of the planner, the checks before the first change, and slow or stuck bases.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -121,13 +122,13 @@ fn bases_of_four_digits_move_on_each_supported_release() {
 fn a_namespace_with_other_digits_is_refused() {
     let mut player = moving("12: b c d", Settings::default());
     player.stage.namespace = Namespace::new(ADDRESSES, &mapping(3, ""), Settings::default());
-    assert!(matches!(refusal(player), RunError::OtherDigits { .. }));
+    assert_matches!(refusal(player), RunError::OtherDigits { .. });
 }
 
 #[test]
 fn a_namespace_without_replication_is_refused() {
     let player = moving("12: b c d", Settings { has_replication: false, ..Settings::default() });
-    assert!(matches!(refusal(player), RunError::NoReplication { .. }));
+    assert_matches!(refusal(player), RunError::NoReplication { .. });
 }
 
 #[test]
@@ -138,7 +139,7 @@ fn an_error_page_passes_no_check() {
             let gaps = std::iter::once(first).chain([1; 4]).take(pages);
             let incidents = gaps.map(|gap| (gap, Incident::PageInstead(502))).collect_vec();
             let outcome = moving("12: b c d", settings).play(&options(), &incidents);
-            assert!(matches!(outcome, Ok(Some(Err(_)))), "{incidents:?}: {outcome:?}");
+            assert_matches!(outcome, Ok(Some(Err(_))), "{incidents:?}: {outcome:?}");
         }
     }
 }
@@ -177,7 +178,7 @@ fn swapped_keys_are_refused_even_if_the_plan_fits_the_list() {
     let settings = Settings { release, reported_release, ..Settings::default() };
     let mut player = player(&listed, plan, settings);
     player.stage.namespace = Namespace::new(ADDRESSES, &real, settings);
-    assert!(matches!(refusal(player), RunError::SwappedKeys));
+    assert_matches!(refusal(player), RunError::SwappedKeys);
 }
 
 #[test]
@@ -186,7 +187,7 @@ fn another_mapping_is_refused() {
         let mut player = moving("12: b c d", Settings::default());
         player.stage.namespace =
             Namespace::new(ADDRESSES, &mapping(2, others), Settings::default());
-        assert!(matches!(refusal(player), RunError::OtherMapping { .. }));
+        assert_matches!(refusal(player), RunError::OtherMapping { .. });
     }
 }
 
@@ -195,7 +196,7 @@ fn a_silent_proxy_is_refused() {
     for silent in 0..PROXIES {
         let mut player = moving("12: b c d", Settings::default());
         player.silent_proxy = Some(silent);
-        assert!(matches!(refusal(player), RunError::Proxy { proxy, .. } if proxy == silent));
+        assert_matches!(refusal(player), RunError::Proxy { proxy, .. } if proxy == silent);
     }
 }
 
@@ -218,7 +219,7 @@ fn a_slow_copy_is_not_repeated_while_it_can_arrive_and_the_message_names_the_set
     let mut copies = player.watch.copies.iter().tuple_windows();
     assert!(copies.all(|(first, next)| *next >= *first + Duration::from_secs(60)));
     let [stuck] = &report.stuck[..] else { panic!("{report:?}") };
-    assert!(matches!(stuck.reason, Hindrance::SlowCopy { .. }), "{report:?}");
+    assert_matches!(stuck.reason, Hindrance::SlowCopy { .. });
     assert!(stuck.reason.to_string().contains("proxy.outgoing.timeout.common"));
     player.stage.namespace.write(0, stuck.base).unwrap();
 }

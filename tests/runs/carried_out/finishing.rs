@@ -1,5 +1,6 @@
 //! Runs that finish although something hangs, fails or stops them, and what they tell others.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -235,7 +236,7 @@ fn a_read_only_volume_is_drained_or_its_bases_stay_writable() {
         assert!(player.preview.take().unwrap().failing.keys().eq(["a:1"]));
         assert_eq!(report.done, if release == Release::Master { 16 } else { 0 }, "{report}");
         for stuck in report.stuck {
-            assert!(matches!(stuck.reason, Hindrance::DiskFails { .. }), "{stuck:?}");
+            assert_matches!(stuck.reason, Hindrance::DiskFails { .. });
             player.stage.namespace.write(0, stuck.base).unwrap();
         }
         player.stage.namespace.stop("a:1");
@@ -266,7 +267,7 @@ fn a_single_replica_that_its_copy_has_emptied_is_stuck_until_it_is_repaired() {
         let file = namespace.renamed(base, 0).unwrap().clone();
         namespace.restore_files(base, namespace.row(base), &file);
         complete(&mut player, options().repaired(true), false);
-        assert_eq!(player.stage.namespace.leftovers(base), [] as [&String; 0]);
+        assert!(player.stage.namespace.leftovers(base).is_empty());
     }
 }
 
@@ -385,7 +386,7 @@ fn a_run_is_refused_until_the_mark_of_another_expires() {
     };
     let mut player = killed();
     assert!(seen_mark(&mut player).is_some_and(|it| it.plan == "first" && it.is_running(1100)));
-    assert!(matches!(run(&mut player, &mark("second", 1100)), Err(RunError::Running { .. })));
+    assert_matches!(run(&mut player, &mark("second", 1100)), Err(RunError::Running { .. }));
     for options in [mark("first", 1100), mark("second", 1400)] {
         let mut player = killed();
         complete(&mut player, options, false);

@@ -1,5 +1,6 @@
 //! Callers that mix up namespaces or runs, or lose calls.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use meta0::Plan;
@@ -39,12 +40,12 @@ fn the_answer_to_a_call_of_another_run_is_ignored() {
     assert_eq!(own, foreign);
     let digits = |it: &str| Answer::Properties([("ns.meta1_digits".into(), it.into())].into());
     run.answer(&foreign, digits("3"));
-    assert!(matches!(run.next(Duration::ZERO), Next::Wait(_)));
+    assert_matches!(run.next(Duration::ZERO), Next::Wait(_));
 
     // A clone stands for its call.
     let clone = own.clone();
     drop(own);
-    assert!(matches!(run.next(Duration::from_secs(3600)), Next::Wait(_)));
+    assert_matches!(run.next(Duration::from_secs(3600)), Next::Wait(_));
     run.answer(&clone, digits("2"));
     assert_eq!(next_call(&mut run).proxy(), 1);
 }
@@ -97,7 +98,7 @@ fn a_dropped_call_counts_as_one_without_an_answer() {
 
 #[test]
 fn a_run_ends_even_if_calls_are_always_dropped() {
-    assert!(matches!(play(|_, _| true, None).0, Err(RunError::Proxy { proxy: 0, .. })));
+    assert_matches!(play(|_, _| true, None).0, Err(RunError::Proxy { proxy: 0, .. }));
     let (outcome, _) = play(|_, request| matches!(request, Request::Status { .. }), None);
     assert!(outcome.unwrap().has_problems());
 }

@@ -1,5 +1,6 @@
 //! A run that stops ends soon, and its report is whole.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use meta0::Plan;
@@ -132,7 +133,7 @@ fn a_run_does_not_go_on_if_another_has_overtaken_the_store_of_its_mark() {
     slow.go(&mut namespace, |_| false);
     quick.go(&mut namespace, |_| false);
 
-    assert!(matches!(slow.result, Some(Err(RunError::Running { mark })) if mark.plan == "quick"));
+    assert_matches!(slow.result, Some(Err(RunError::Running { mark })) if mark.plan == "quick");
     assert!(!slow.has_linked && quick.result.unwrap().unwrap().is_complete());
     let mut next = Stepped::new(&plan, "next");
     next.go(&mut namespace, |_| false);

@@ -224,7 +224,7 @@ fn a_repeated_move_keeps_the_newer_file_of_a_container() {
 fn a_run_that_finds_a_newer_file_is_not_complete() {
     let mut story = Story::of_base(Loss::Older, Release::Master);
     let report = run(&mut story.player, &options()).unwrap();
-    assert_eq!(report.stuck, [] as [meta0::run::StuckBase; 0]);
+    assert!(report.stuck.is_empty());
     assert!(report.has_problems() && !report.is_complete());
 }
 

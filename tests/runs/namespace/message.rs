@@ -23,8 +23,8 @@ impl<'a> Request<'a> {
     /// The path without `/v3.0/`, the namespace and the query: `admin/copy`, `cache/flush/high`.
     pub(crate) fn route(&self) -> &'a str {
         let path = self.path.split_once('?').map_or(self.path, |(path, _)| path);
-        let route = path.strip_prefix("/v3.0/").unwrap_or(path);
-        route.strip_prefix("NS/").unwrap_or(route)
+        let route = path.trim_prefix("/v3.0/");
+        route.trim_prefix("NS/")
     }
 
     /// The decoded value of a parameter.

@@ -42,9 +42,9 @@ impl FromStr for Proxy {
         let (scheme, address) = match text.strip_prefix("https://") {
             Some(address) if cfg!(feature = "tls") => ("https", address),
             Some(_) => return Err("https:// needs a meta0 that is built with the feature tls"),
-            None => ("http", text.strip_prefix("http://").unwrap_or(&text)),
+            None => ("http", text.trim_prefix("http://")),
         };
-        let address = address.strip_suffix('/').unwrap_or(address);
+        let address = address.trim_suffix('/');
         if !is_host_and_port(address) {
             return Err("expected http://HOST:PORT");
         }

@@ -262,9 +262,9 @@ impl World<'_> {
             && new == self.target
             && self.lists_of_master() == Some([self.row; 2])
             && self.also.receiver.is_some_and(|receiver| {
-                self.rows.windows(2).any(|change| {
-                    let is_joined = change[0] | 1 << receiver == self.row && change[0] != self.row;
-                    is_joined && change[1] == new
+                self.rows.array_windows().any(|&[before, after]| {
+                    let is_joined = before | 1 << receiver == self.row && before != self.row;
+                    is_joined && after == new
                 })
             });
         !is_end_of_move

@@ -349,7 +349,7 @@ pub(super) fn for_each_world(step: usize, mut visit: impl FnMut(&World<'_>)) {
     for (kind, rows) in PLANS {
         let rows: Vec<_> = rows.iter().map(|row| set([row])).collect();
         let mut lists = rows.clone();
-        let joined = rows.windows(2).map(|pair| pair[0] | pair[1]);
+        let joined = rows.array_windows().map(|[before, after]| before | after);
         lists.extend(joined.filter(|list| !rows.contains(list)));
         let masters = masters(&lists);
         let places = lists.iter().flat_map(|row| rows.iter().map(move |target| (*row, *target)));

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 /// The mapping of a document. `None` if the document is invalid.
 pub(super) fn read(text: &str, digits: Digits) -> Option<PrefixMapping> {
-    let text = text.strip_prefix('\u{FEFF}').unwrap_or(text);
+    let text = text.trim_prefix('\u{FEFF}');
     let Entries(entries) = serde_json::from_str(text).ok()?;
 
     let mut seen_prefixes = BTreeSet::new();

@@ -1,5 +1,6 @@
 //! `read_json`, and errors in long documents.
 
+use std::assert_matches;
 use std::error::Error as _;
 use std::io::{self, Cursor, Read};
 
@@ -54,7 +55,7 @@ fn a_failing_input_gives_an_io_error() {
     for offset in [0, 100_000] {
         let input = SlowInput { text: Cursor::new(&text), fails_at: offset };
         let error = PrefixMapping::read_json(input, Digits::MAX).unwrap_err();
-        assert!(matches!(error, JsonError::Io { .. }));
+        assert_matches!(error, JsonError::Io { .. });
         assert_eq!(error.to_string(), "the mapping can't be read");
         assert_eq!(error.source().unwrap().to_string(), "the disk is gone");
     }

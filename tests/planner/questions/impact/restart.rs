@@ -47,7 +47,7 @@ fn every_round_of_a_restart_keeps_every_quorum() {
 fn assert_no_round_stops_a_base(restart: &RollingRestart, recount: &Recount<'_>) {
     for round in restart.rounds() {
         let domains = round.collect_vec();
-        assert_ne!(domains, [] as [&str; 0]);
+        assert!(!domains.is_empty());
         assert_eq!(recount.stopped_by(&domains), 0, "{restart}");
     }
 }

@@ -369,7 +369,7 @@ fn write_with_containers(
     object: &str,
     spool: &mut BufWriter<SpooledTempFile>,
 ) -> io::Result<()> {
-    let unclosed = object.trim_end().strip_suffix('}').unwrap_or(object);
+    let unclosed = object.trim_end().trim_suffix('}');
     // The first byte is the comma before the first entry.
     spool.seek(io::SeekFrom::Start(1))?;
     write!(out, r#"{unclosed},"containers":["#)?;

@@ -190,7 +190,7 @@ impl File {
 /// The container of a file with the name `ID.SEQ.meta2`, or `ID.SEQ.meta2.corrupted`.
 fn container_of(entry: &DirEntry) -> Option<Container> {
     let name = entry.file_name().to_str()?;
-    let original_name = name.strip_suffix(CORRUPTED).unwrap_or(name);
+    let original_name = name.trim_suffix(CORRUPTED);
     let stem = original_name.strip_suffix(".meta2")?;
     let has_sequence = stem.contains('.');
     if has_sequence { stem.parse().ok() } else { None }

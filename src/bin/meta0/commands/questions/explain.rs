@@ -165,7 +165,7 @@ fn find_base(name: &str, naming: Naming<'_>, digits: Digits) -> Result<Option<Ba
 /// The hex digits in the name of a database: `5000.meta1`, `ID.1` or `ID.1.meta2`.
 fn database_stem(name: &str) -> Option<&str> {
     let (stem, suffix) = name.split_once('.')?;
-    let sequence = suffix.strip_suffix(".meta2").unwrap_or(suffix);
+    let sequence = suffix.trim_suffix(".meta2");
     let is_container = stem.len() == ID_DIGITS && sequence.parse::<u64>().is_ok();
     (is_container || suffix == "meta1").then_some(stem)
 }

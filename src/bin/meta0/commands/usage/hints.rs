@@ -50,9 +50,9 @@ fn dashed_name_hint(word: &str, arguments: &[OsString]) -> Option<String> {
     if word.starts_with("--") || !word.starts_with('-') {
         return None;
     }
-    arguments.windows(2).find_map(|pair| {
-        let option = NAME_OPTIONS.into_iter().find(|&option| pair[0] == option)?;
-        let name = pair[1].to_str().filter(|name| name.starts_with(word))?;
+    arguments.array_windows().find_map(|[first, second]| {
+        let option = NAME_OPTIONS.into_iter().find(|&option| first == option)?;
+        let name = second.to_str().filter(|name| name.starts_with(word))?;
         Some(format!("a name with a leading dash needs `{}`", quoted_option(option, name)))
     })
 }
@@ -62,7 +62,7 @@ fn expanded_pattern_hint(word: &str, arguments: &[OsString]) -> Option<String> {
     const HINT: &str =
         "put a pattern in quotes, as in `--add \"dc.r1.h{1..3}.d1\"`, or repeat --add";
     let follows_location =
-        arguments.windows(3).any(|words| words[0] == "--add" && words[2] == word);
+        arguments.array_windows().any(|[option, _, next]| option == "--add" && next == word);
     (follows_location && !word.starts_with('-')).then(|| HINT.to_owned())
 }
 

@@ -111,7 +111,7 @@ pub(super) fn is_host(text: &str) -> bool {
         label.starts_with(char::is_alphanumeric)
             && label.chars().all(|letter| letter.is_alphanumeric() || "-_".contains(letter))
     };
-    let labels = text.strip_suffix('.').unwrap_or(text).split('.').collect_vec();
+    let labels = text.trim_suffix('.').split('.').collect_vec();
     let numbers = labels.iter().filter(|label| label.parse::<u64>().is_ok()).count();
     let is_damaged_ip = numbers == labels.len() || (numbers > 1 && labels.len() <= 4);
     labels.into_iter().all(is_label) && !is_damaged_ip && Placeholder::of(text).is_none()

@@ -80,7 +80,7 @@ impl Row<'_> {
             return Err(error(Meaning::Address, "in place of an address", hint));
         }
         // A spreadsheet can write a port as `6110.0`.
-        let port = self.cell(Meaning::Port).map(|cell| cell.strip_suffix(".0").unwrap_or(cell));
+        let port = self.cell(Meaning::Port).map(|cell| cell.trim_suffix(".0"));
         let needs_port =
             self.1.address_from == Meaning::Ip || self.1.used.contains_key(&Meaning::Port);
         match (stated_port, port, port.and_then(|port| port.parse::<u16>().ok())) {
