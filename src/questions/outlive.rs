@@ -207,7 +207,7 @@ impl PrefixMapping {
                 // A lower bound can rule out the candidate without the time of a plan.
                 if must_save_moves {
                     let new_services = Addition::total(&additions);
-                    let moves = self.moves_at_least(topology, rules, options);
+                    let moves = self.moves_at_least(rules, options);
                     let lowest_cost = Cost { new_services, moves };
                     if !lowest_cost.saves_moves(&ways) {
                         continue;
@@ -277,21 +277,15 @@ impl PrefixMapping {
         at_risk.eq(without_quorum)
     }
 
-    /// A lower bound on the moves of a rebalance: those that give each base enough replicas. 0 if
-    /// the options can leave a base with fewer.
-    fn moves_at_least(
-        &self,
-        topology: &Topology,
-        rules: Rules,
-        options: &RebalanceOptions,
-    ) -> usize {
-        let goal = Goal::Rebalance(options.clone());
-        let has_put_locked = topology.put_locked().next().is_some();
-        if goal.limits_moves() || goal.may_miss_bands() || has_put_locked {
+    /// The moves that give each base that isn't held its replicas. A plan with fewer moves leaves bases
+    /// short, which is no saving. 0 if the moves are limited.
+    fn moves_at_least(&self, rules: Rules, options: &RebalanceOptions) -> usize {
+        if Goal::Rebalance(options.clone()).limits_moves() {
             return 0;
         }
         let wanted = usize::from(rules.replicas());
-        self.rows().map(|row| wanted.saturating_sub(row.len())).sum()
+        let lacking: usize = self.rows().map(|row| wanted.saturating_sub(row.len())).sum();
+        lacking.saturating_sub(wanted * options.get_hold_bases().len())
     }
 }
 
