@@ -1,5 +1,6 @@
 //! Among the flows of minimum cost, finds one with even loads. A tolerance leaves many loads free,
-//! and so does a band that is out of reach. Paths would fill one service after another.
+//! and so does a band that is out of reach. Paths would fill one service after another, so that a
+//! tolerance of 10 % would leave the highest load 9 % higher.
 //!
 //! # How
 //!

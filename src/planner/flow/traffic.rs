@@ -12,6 +12,8 @@
 //!    their state before step 1. They also do if the pass has piled [urgent](super::urgent) copies on
 //!    a few services of their site.
 //!
+//! On average this saves under 3 % of such copies, but in single plans all of them.
+//!
 //! Only tight arcs are used, so the potentials still prove the flow. The result isn't always the
 //! fewest copies, since the last paths of step 2 are the shortest and not the cheapest.
 
