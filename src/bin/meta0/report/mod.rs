@@ -69,6 +69,8 @@ pub(crate) struct Report<'a> {
     pub(crate) notes: Vec<Note>,
     /// How much of the notes the text has.
     pub(crate) detail: Detail,
+    /// Whether advice was left unplanned, since the short text wouldn't show it.
+    pub(crate) lacks_advice: bool,
     /// The lines about written files and the next command. A page leaves them out.
     pub(crate) outcome: Vec<String>,
     /// The risks that a page draws, each after the words that say when it applies.
@@ -92,6 +94,7 @@ impl Report<'_> {
             page_head: None,
             notes: Vec::new(),
             detail: Detail::All,
+            lacks_advice: false,
             outcome: Vec::new(),
             risks: Vec::new(),
             facts: Vec::new(),
@@ -170,7 +173,10 @@ impl Report<'_> {
         }
 
         // The outcome has no paragraph of its own: it ends that of the notes, or else the head.
-        let selection = Selection::new(&self.findings(), self.detail);
+        let mut selection = Selection::new(&self.findings(), self.detail);
+        if self.lacks_advice {
+            selection = selection.without_advice();
+        }
         let ending = selection.text() + &outcome;
         let head = self.with_objection(&self.head);
         let mut paragraphs =

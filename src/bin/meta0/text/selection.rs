@@ -57,6 +57,13 @@ impl Selection {
         }
     }
 
+    /// Points to `--all` in any case, since only that option plans the advice.
+    pub(crate) fn without_advice(mut self) -> Self {
+        self.more
+            .get_or_insert(format!("{STRONG}more:{STRONG:#} --all looks for further advice\n"));
+        self
+    }
+
     pub(crate) fn text(&self) -> String {
         to_text(&self.notes) + self.more.as_deref().unwrap_or_default()
     }

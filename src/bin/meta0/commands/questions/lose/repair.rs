@@ -34,6 +34,8 @@ impl LoseArgs {
         for fact in repair_facts {
             report.facts.push(if self.report.all { fact } else { fact.only(Medium::Page) });
         }
+        report.lacks_advice =
+            repair.drawbacks.iter().any(|drawback| !drawback.proposals.is_empty());
         let command = self.repair_hint(loss);
         add_repair(&mut report, &assessment, command, self.report.all);
 
