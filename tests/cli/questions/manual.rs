@@ -101,7 +101,7 @@ fn table(header: &str) -> Vec<Vec<String>> {
 
 #[test]
 fn each_example_of_a_rule_is_stored_under_its_key() {
-    for row in table("| option | key") {
+    for row in [table("| option | key"), table("rules:\n\n| option | key")].concat() {
         let [option, key, _, _, example, ..] = &row[..] else { panic!("{row:?}") };
         let file = answer(&mut meta0(&format!("rules {option} {example}")), 0);
         let file: Value = serde_json::from_str(&file).unwrap();
