@@ -252,7 +252,7 @@ fn the_bases_that_stop_are_those_of_one_loss() {
         cluster_files("a=s1.r.h1.v b=s1.r.h2.v c=s2.r.h1.v d=s2.r.h2.v e=s3.r.h1.v", &mapping);
     let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
     let report = run(&format!("outlive 1 site {cluster} --tolerance 100%"));
-    assert!(report.starts_with("AT RISK: the loss of 1 site can stop 8 bases now, "), "{report}");
+    assert!(report.starts_with("AT RISK: the loss of 1 site can stop 8 bases now ("), "{report}");
 
     fs::write(folder.path().join("old.json"), short_json(&filled(1, &["a", "c", "e"], "")))
         .unwrap();
@@ -320,8 +320,8 @@ fn a_rack_is_down() {
     let check = format!("check {cluster} --min-dist 2 --all");
     let report = answer(meta0(&check).current_dir(&folder), 1);
     assert!(report.starts_with("NOT OK: rack r3 is down: 16 bases run on 2 of 3 "), "{report}");
-    assert!(report.contains("\nrack  load  band  off  unavailable\n"), "{report}");
-    assert!(report.contains("\nr3       0     0                16\n"), "{report}");
+    assert!(report.contains("\nrack  load  band  off by  unavailable\n"), "{report}");
+    assert!(report.contains("\nr3       0     0                   16\n"), "{report}");
 }
 
 /// A list of all types of services, in which one meta1 is put-locked and another has no score.
@@ -465,7 +465,7 @@ fn more_hosts_make_the_cluster_weaker_only_without_caps() {
     let grow = format!("grow s1.r.h{{7..9}}.v {cluster}");
     let report = answer(meta0(&format!("{grow} {NO_CAPS}")).current_dir(&folder), 0);
     assert!(report.contains("  OK, BUT\n"), "{report}");
-    assert!(report.contains(": the loss of one rack would stop "), "{report}");
+    assert!(report.contains(", the loss of one rack would stop "), "{report}");
     let kept = answer(meta0(&grow).current_dir(&folder), 0);
     assert!(!kept.contains("BUT"), "{kept}");
 }
@@ -479,7 +479,10 @@ fn more_hosts_make_a_second_site_vital() {
     answer(meta0(even).current_dir(&folder), 0);
     let cluster = cluster.replace("m.json", "even.json");
     let report = answer(meta0(&format!("grow s2.r.h7.v {cluster}")).current_dir(&folder), 0);
-    assert!(report.contains("\nnote: + s2.r.h7.v: the loss of rack s2.r would stop "), "{report}");
+    assert!(
+        report.contains("\nnote: in the round \"+ s2.r.h7.v\", the loss of rack s2.r would stop "),
+        "{report}"
+    );
 }
 
 /// A rack came back with new addresses. It holds few replicas, so nobody is asked about them.

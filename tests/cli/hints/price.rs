@@ -26,7 +26,7 @@ fn a_way_to_outlive_a_loss_has_its_loads_in_the_text_and_on_the_page() {
         let price = "to 8 bases, which leaves room for 2 disks of data (before: 2.67) if all disks are equal";
         assert!(report.contains(price), "{report}");
     }
-    assert!(picture.contains("the default cap for racks</title>"), "{picture}");
+    assert!(picture.contains("the default cap for racks</text>"), "{picture}");
 }
 
 /// Only `d` has room for the replicas of `x`, but it shares a rack with `c`.

@@ -130,7 +130,7 @@ fn the_json_of_a_plan_key_by_key() {
              \"digits\":0,";
     assert!(still.starts_with(start), "{still}");
     let end = "\"moves\":0,\"removals\":0,\"moved_bases\":0,\"multi_move_bases\":0,\"lower_bound\":0,\
-               \"minimal\":true,\"waves\":0,\"drawbacks\":[],\"advice\":[]}";
+               \"minimal\":true,\"waves\":0,\"drawbacks\":[],\"advice\":[],\"notes\":[]}";
     assert!(still.contains(end), "{still}");
 }
 

@@ -214,15 +214,21 @@ fn a_plan_is_applied_in_full_or_in_part() {
         (text, mapping)
     };
     let (text, whole) = apply("");
-    assert_eq!(text, "2 of 2 waves: 3 moves of 3 bases in 2 waves\nmapping written to out.json\n");
+    assert_eq!(
+        text,
+        "applied 2 of 2 waves: 3 moves of 3 bases in 2 waves\nmapping written to out.json\n"
+    );
     assert_eq!(whole.as_object().unwrap().len(), 3 << 12);
     assert_eq!(whole["1FFF"], json!(["a:1", "c:1"]));
     let (text, first) = apply("--waves 1 --partial");
-    assert_eq!(text, "1 of 2 waves: 2 moves of 2 bases in 1 wave\nmapping written to out.json\n");
+    assert_eq!(
+        text,
+        "applied 1 of 2 waves: 2 moves of 2 bases in 1 wave\nmapping written to out.json\n"
+    );
     assert_eq!(first.as_object().unwrap().len(), 2 << 12);
     assert!(first["1000"].is_null() && first["2000"] == json!(["a:1"]));
     let (text, none) = apply("--waves 0 --partial");
-    assert!(text.starts_with("0 of 2 waves: no changes\n"), "{text}");
+    assert!(text.starts_with("applied 0 of 2 waves: no changes\n"), "{text}");
     assert_eq!(none, json!({}));
     let text = complaint(
         &mut plan(&folder, "apply plan.json --mapping old.json -o out.json --waves 3"),

@@ -49,7 +49,7 @@ fn the_json() {
          {\"addr\":\"a\",\"before\":2,\"after\":0},{\"addr\":\"b\",\"before\":1,\"after\":1},\
          {\"addr\":\"c\",\"before\":1,\"after\":1},{\"addr\":\"d\",\"before\":0,\"after\":1}],\
          \"moves\":1,\"removals\":1,\"moved_bases\":1,\"multi_move_bases\":0,\"lower_bound\":null,\
-         \"minimal\":false,\"waves\":1}\n"
+         \"minimal\":false,\"waves\":1,\"notes\":[]}\n"
     );
 }
 

@@ -114,13 +114,17 @@ fn a_cluster_without_racks_gets_no_word_about_them() {
 
 #[test]
 fn a_plan_shows_the_usable_space_in_the_unit_of_a_header() {
-    let figures = "room for 8 TB of data (before: 4); 24 of 32 TB usable";
+    let figures = "room for 8 TB of data (before: 4 TB); 25% of the disk space can't be used";
     Cluster::with_three_sites().assert_says("rebalance --add z.r1.g.d --weight g=4", 0, figures);
 }
 
 #[test]
 fn the_share_of_a_small_site_is_explained_by_its_cap() {
-    Cluster::with_three_sites().assert_says("explain f:1", 0, "at most 1 in site z makes 16");
+    Cluster::with_three_sites().assert_says(
+        "explain f:1",
+        0,
+        "is 12, since site x already has every base",
+    );
 }
 
 #[test]

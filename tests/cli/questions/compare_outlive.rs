@@ -47,10 +47,7 @@ fn a_comparison_says_what_the_mapping_survives_only_now() {
             answer(meta0(&format!("{compare} {NO_CAPS} {options}")).current_dir(&folder), 0);
         report.lines().find(|line| line.starts_with("survives")).unwrap().to_owned()
     };
-    assert_eq!(
-        survives("--replicas 5"),
-        "survives  the loss of one site can stop bases (survives 1 now)"
-    );
+    assert_eq!(survives("--replicas 5"), "survives  no loss of a site (1 now)");
     assert_eq!(survives("--level site"), "survives  the same losses as with the old rules");
 }
 

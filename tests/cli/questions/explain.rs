@@ -60,7 +60,7 @@ fn a_location_says_what_it_holds_and_why() {
     );
     let report = explain("gra1.r03");
     assert!(
-        report.contains("share     1,000 services share 12288 replicas: 12.3 each\n"),
+        report.contains("share     1,000 services share 12,288 replicas: 12.3 each\n"),
         "{report}"
     );
 }

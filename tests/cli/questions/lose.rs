@@ -100,7 +100,7 @@ fn bases_that_a_loss_kills_stay_if_they_are_to_be_left() {
 fn hosts_restart_in_rounds() {
     let report = lose("gra1.r01 --temporary", 1);
     assert!(report.starts_with("NOT OK: "), "{report}");
-    assert!(report.contains("\nat once   13 bases "), "{report}");
+    assert!(report.contains(" if all restart at once, 13 bases "), "{report}");
     let object: Value =
         serde_json::from_str(&lose("--temporary --level rack --format json", 1)).unwrap();
     let rounds = object["restart"]["rounds"].as_array().unwrap();

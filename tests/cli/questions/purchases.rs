@@ -19,41 +19,47 @@ const BY_SIZE: &str = "--level cluster --min-dist 2 --at-most site=1 --weight-fr
 #[test]
 fn the_site_that_fills_up_first_is_named_with_the_rule_and_in_the_picture() {
     let cluster = Cluster::new(SIZES, BY_SIZE);
-    cluster.assert_says("check", 0, " site small fills up first, with 2.88 of 12.5 TB usable");
     cluster.assert_says(
         "check",
         0,
-        "the cap site=1 gives 33% of the replicas to 8% of the space\n",
+        " site small fills up first, so 77% of the disk space can't be used",
+    );
+    cluster.assert_says(
+        "check",
+        0,
+        "site big already has every base (the cap site=1), so it can take no more\n",
     );
     let picture = cluster.text("check --svg -", 0);
-    assert!(picture.contains("2.88 of 12.5 TB usable, limited by site small"), "{picture}");
-    assert_eq!(picture.matches(r#"<g class="spare"><title>"#).count(), 3, "{picture}");
-    assert!(!picture.contains(r#"<g class="spare"><title>d:1 "#), "{picture}");
+    assert!(picture.contains("Limited by site small"), "{picture}");
+    assert_eq!(picture.matches(r#"<g class="first"><title>"#).count(), 1, "{picture}");
+    assert!(picture.contains(r#"<g class="first"><title>d:1 "#), "{picture}");
 
     // A purchase elsewhere gains nothing.
     let elsewhere = cluster.text("rebalance --add mid.all.e.d --weight e=960GB", 0);
     assert!(elsewhere.contains(" site small fills up first"), "{elsewhere}");
-    assert!(elsewhere.contains("0.96 TB of data (before: 0.96); 2.88 of 13.4 TB"), "{elsewhere}");
+    assert!(elsewhere.contains("960 GB of data, as before; 79% of the disk"), "{elsewhere}");
 }
 
 #[test]
 fn the_figures_before_a_plan_depend_only_on_the_old_mapping() {
     let cluster = Cluster::new(SIZES, BY_SIZE).with_options("--at-most site=2,rack=2");
     for change in ["", "--down small", "--add small.all.e.d", "--weight small=8TB"] {
-        cluster.assert_says(&format!("rebalance {change}"), 0, " of data (before: 0.96); ");
+        let report = cluster.text(&format!("rebalance {change}"), 0);
+        let forms = [" of data (before: 960 GB)", "960 GB of data, as before"];
+        assert!(forms.iter().any(|form| report.contains(form)), "{report}");
     }
 }
 
 #[test]
 fn the_first_lines_rank_purchases() {
     let cluster = Cluster::new(SIZES, BY_SIZE);
-    for (purchase, room, space) in [
-        ("--add big.all.e.d --weight e=2.88", 0.96, "2.88 of 15.4"),
-        ("--add small.all.e.d --weight e=2.88", 3.84, "11.5 of 15.4"),
-        ("--weight small=1.92", 1.92, "5.76 of 13.4"),
+    for (purchase, room, unusable) in [
+        ("--add big.all.e.d --weight e=2.88", "960 GB of data, as before", 81),
+        ("--add small.all.e.d --weight e=2.88", "3.84 TB of data (before: 960 GB)", 25),
+        ("--weight small=1.92", "1.92 TB of data (before: 960 GB)", 57),
     ] {
         let report = cluster.text(&format!("rebalance {purchase}"), 0);
-        let line = format!("room for {room} TB of data (before: 0.96); {space} TB usable");
+        let line = format!("room for {room}; {unusable}% of the disk space can't be used");
         assert!(report.lines().take(3).any(|text| text == line), "{report}");
     }
     let json = cluster.text("rebalance --weight small=1.92 --format json", 0);
@@ -62,7 +68,7 @@ fn the_first_lines_rank_purchases() {
     assert!(
         !Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "")
             .text("rebalance", 0)
-            .contains("usable")
+            .contains("room for")
     );
 }
 
@@ -74,7 +80,7 @@ fn a_growth_and_a_comparison_have_the_room_of_a_rebalance() {
     let grow = "grow small.all.e.d small.all.f.d --weight e=0.96 --weight f=1.92";
     for command in [compare, grow] {
         let report = cluster.text(command, 0);
-        let room = "room for 3.84 TB of data (before: 0.96); 11.5 of 15.4 TB usable";
+        let room = "room for 3.84 TB of data (before: 960 GB); 25% of the disk space can't be used";
         assert!(report.lines().take(3).any(|line| line == room), "{report}");
     }
     let json = cluster.text(&format!("{grow} --format json"), 0);
@@ -92,7 +98,7 @@ fn a_comparison_has_the_room_if_only_the_old_rules_have_sizes() {
     run("bootstrap --services s --rules sized -o m");
     shorten(&folder, "m", 1);
     let report = run(&format!("compare --from-rules sized --services s --mapping m {rules}"));
-    let room = "room for 8 TB of data (before: 16); ";
+    let room = "room for 8 TB of data (before: 16 TB); ";
     assert!(report.lines().take(3).any(|line| line.starts_with(room)), "{report}");
 }
 
@@ -104,7 +110,7 @@ fn more_replicas_leave_less_room() {
     for (column, unit) in [("tb", "TB"), ("size", "weight units")] {
         let rules = format!("--level cluster --weight-from {column}");
         let cluster = Cluster::new(&EQUAL.replace("tb", column), &rules);
-        let room = format!("room for 6 {unit} of data (before: 9.6)");
+        let room = format!("room for 6 {unit} of data (before: 9.6");
         let report = cluster.text("rebalance --replicas 5", 0);
         assert!(report.lines().take(3).any(|line| line.starts_with(&room)), "{report}");
         cluster.assert_says("outlive 2 hosts", 0, &room);
@@ -119,7 +125,7 @@ fn more_replicas_leave_less_room() {
 fn a_figure_without_weights_names_its_assumption() {
     let cluster = Cluster::new(&SIZES.replace("size", "remark"), "");
     for command in ["check --all", "check --svg -"] {
-        cluster.assert_says(command, 0, "75% of the space usable if all disks are equal");
+        cluster.assert_says(command, 0, " be used if all disks are equal");
     }
 }
 
@@ -157,7 +163,7 @@ fn a_weight_can_have_the_units_of_its_column() {
     assert_eq!(with("1TiB", 0), with("1.099511627776", 0));
     let without_sizes = Cluster::new("address,host\na:1,a\nb:1,b\nc:1,c\n", "");
     without_sizes.assert_says("check --weight a:1=960GB", 0, "have no size for 2 services");
-    without_sizes.assert_says("check --weight {a,b,c}=960GB", 0, " of 2.88 TB usable");
+    without_sizes.assert_says("check --weight {a,b,c}=960GB", 0, "room for 960 GB of data");
     let with_weights = Cluster::new("address,host,weight\na:1,a,1\nb:1,b,2\nc:1,c,2\n", "");
     with_weights.assert_says("check --weight a:1=960GB", 2, "have none");
 }
@@ -171,7 +177,7 @@ fn a_bootstrap_takes_a_column_of_sizes_or_names_the_option_for_it() {
     let plain = "address,host,COLUMN\na:1,a,2\nb:1,b,2\nc:1,c,4\nd:1,d,4\n";
     for column in ["Size TB", "size_tb", "SizeTB", "Capacity (TB)"] {
         let report = bootstrap(&plain.replace("COLUMN", column), "");
-        assert!(report.contains(" 12 of 12 TB usable"), "{report}");
+        assert!(report.contains("room for 4 TB of data\n"), "{report}");
         assert!(!report.contains("--weight-from"), "{report}");
     }
 
@@ -180,8 +186,8 @@ fn a_bootstrap_takes_a_column_of_sizes_or_names_the_option_for_it() {
     let report = bootstrap(&list, "");
     let (_, hint) = report.split_once("hint: ").unwrap();
     let (options, _) = hint.split_once(" gives ").unwrap();
-    assert!(bootstrap(&list, options).contains(" 12 of 12 TB usable"));
-    assert!(bootstrap(&list, &options.replace("tb", "Tb")).contains(" 12 of 12 TB usable"));
+    assert!(bootstrap(&list, options).contains("room for 4 TB of data\n"));
+    assert!(bootstrap(&list, &options.replace("tb", "Tb")).contains("room for 4 TB of data\n"));
 }
 
 #[test]
@@ -272,7 +278,11 @@ fn a_loss_during_an_outage_is_compared_with_both_states() {
     let cause = "1 service is down: all of small. With the others, a base can have at most 2";
     cluster.assert_says("rebalance --down small", 1, cause);
     let looser = cluster.with_options("--at-most site=2");
-    looser.assert_says("rebalance --down small", 0, " (16 now, none before the outage)");
+    looser.assert_says(
+        "rebalance --down small",
+        0,
+        "new ones join, the loss of one site would stop 16 bases\n",
+    );
 }
 
 #[test]

@@ -31,7 +31,7 @@ fn below_hint(report: &str, words: &str) -> Vec<String> {
 #[test]
 fn the_repair_of_a_loss_has_the_room_of_its_rebalance() {
     let list = hosts("rack", &[1, 1, 1, 1]);
-    let room = "room for 2 TB of data (before: 2.67); 6 of 6 TB usable\n";
+    let room = "room for 2 TB of data (before: 2.67 TB)\n";
     let sized = Cluster::new(&list, ON_RACKS);
     sized.assert_says("lose x", 0, room);
     sized.assert_says("rebalance --down x", 0, room);
@@ -42,7 +42,7 @@ fn the_repair_of_a_loss_has_the_room_of_its_rebalance() {
 fn the_hint_for_a_dead_host_has_the_room_after_the_repair() {
     let list = hosts("rack", &[2, 2, 2]);
     let report = Cluster::new(&list, ON_RACKS).text("check --down x1", 1);
-    let room = "but this leaves room for 2 TB of data instead of 4";
+    let room = "but this leaves room for 2 TB of data instead of 4 TB";
     assert_eq!(below_hint(&report, "plans the repair"), [room]);
 
     for rules in ["--min-dist 3", "--level cluster --min-dist 2"] {
@@ -60,7 +60,7 @@ fn a_hint_has_its_price_in_room_and_its_risk() {
         below_hint(&report, "--at-most site=auto")
     };
     let [risk, price] = &fewer_replicas("--weight-from tb")[..] else { panic!("not two lines") };
-    assert_eq!(price, "but this leaves room for 4 TB of data instead of 6.4");
+    assert_eq!(price, "but this leaves room for 4 TB of data instead of 6.4 TB");
     assert_eq!(fewer_replicas(""), [risk.as_str()]);
 }
 
@@ -68,7 +68,7 @@ fn a_hint_has_its_price_in_room_and_its_risk() {
 fn a_remedy_has_the_room_of_its_plan() {
     let cluster = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS);
     let lines = below_hint(&cluster.text("rebalance --drain x", 1), "--min-dist 2");
-    let room = "but this leaves room for 2.67 TB of data instead of 4";
+    let room = "but this leaves room for 2.67 TB of data instead of 4 TB";
     assert_eq!(lines.last().unwrap(), room);
     cluster.with_options("--min-dist 2").assert_says("rebalance --drain x", 0, "room for 2.67 TB");
 }
@@ -77,7 +77,7 @@ fn a_remedy_has_the_room_of_its_plan() {
 fn a_hint_for_more_room_has_its_gain() {
     let list = hosts("rack", &[5]).replace("x1,2", "x1,4");
     let cluster = Cluster::new(&list, "--level host --weight-from tb");
-    cluster.assert_says("check", 0, ", and makes room for 4 TB of data instead of 3.2, with ");
+    cluster.assert_says("check", 0, ", and makes room for 4 TB of data instead of 3.2 TB, with ");
 }
 
 #[test]
@@ -101,7 +101,11 @@ fn a_hint_with_another_purpose_names_no_gain() {
 #[test]
 fn a_hint_for_a_limited_plan_has_the_room_after_all_plans() {
     let cluster = Cluster::new(&hosts("rack", &[2, 2, 2]), ON_RACKS);
-    cluster.assert_says("rebalance --drain x --max-moves 1", 1, " instead of 4 after all plans\n");
+    cluster.assert_says(
+        "rebalance --drain x --max-moves 1",
+        1,
+        " instead of 4 TB after all plans\n",
+    );
 }
 
 #[test]
@@ -113,7 +117,9 @@ fn a_scenario_has_the_room_after_its_last_round() {
     fs::write(folder.path().join("story"), scenario.to_string()).unwrap();
     let report = answer(meta0("scenario story").current_dir(&folder), 0);
     assert!(
-        report.contains("\nroom for 2 TB of data (before: 4); 6 of 10 TB usable\n"),
+        report.contains(
+            "\nroom for 2 TB of data (before: 4 TB); 40% of the disk space can't be used\n"
+        ),
         "{report}"
     );
 }
@@ -142,7 +148,7 @@ fn a_scenario_shows_a_dip_of_the_room_between_its_rounds() {
 
 #[test]
 fn equal_disks_get_the_note_where_to_buy() {
-    let note = "note: rack z fills up first, with 12 of 16 TB usable";
+    let note = "note: rack z fills up first, so 25% of the disk space can't be used";
     Cluster::new(&hosts("rack", &[3, 3, 2]), ON_RACKS).assert_says("check", 0, note);
     let list = hosts("rack", &[3, 3, 3]);
     Cluster::new(&list, ON_RACKS).assert_says("decommission z1", 0, note);
@@ -152,17 +158,13 @@ fn equal_disks_get_the_note_where_to_buy() {
 #[test]
 fn a_larger_disk_that_gains_nothing_gets_the_note_where_to_buy() {
     let cluster = Cluster::new(&hosts("rack", &[2, 2, 1]), ON_RACKS);
-    cluster.assert_says(
-        "rebalance --weight x1=6",
-        0,
-        "note: rack z fills up first, with 6 of 14 TB",
-    );
+    cluster.assert_says("rebalance --weight x1=6", 0, "note: rack z fills up first, so 57% ");
 }
 
 #[test]
 fn a_growth_that_gains_nothing_gets_the_note_where_to_buy() {
     let list = hosts("rack", &[2, 2, 1]);
-    let note = "note: rack z fills up first, with 6 of 12 TB";
+    let note = "note: rack z fills up first, so 50% ";
     Cluster::new(&list, ON_RACKS).assert_says("grow x.new.d", 0, note);
     assert!(!Cluster::new(&list, "--min-dist 3").text("grow x.new.d", 0).contains("fills up"));
 }
@@ -181,7 +183,7 @@ fn the_place_that_fills_up_first_has_the_figure_of_the_same_loads() {
 
     // The locked disk is full at 6 TB, and site y only at 12 TB.
     let report = cluster.text("rebalance", 0);
-    assert!(report.contains("; 6 of 18 TB usable\n"), "{report}");
-    let note = "site y fills up first, with 12 of 18 TB usable at fair shares";
+    assert!(report.contains("; 67% of the disk space can't be used\n"), "{report}");
+    let note = "with fair loads, site y fills up first, so 33% ";
     assert!(report.contains(note), "{report}");
 }

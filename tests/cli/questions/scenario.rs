@@ -45,9 +45,9 @@ fn a_round_that_ends_otherwise_is_told() {
     let more = format!(r#"{{"name": "growth", "add": ["h4.d"], "rebalance": true, {expect}}}"#);
     let report = told(&format!(r#"{{{THREE}, "rounds": [{more}]}}"#), 1);
     for missed in [
-        "growth: moves is 12, expected 3 or fewer",
-        "growth: dead is 0, expected 1 or more",
-        "growth: tolerated is 1 for host, expected 9 or more",
+        "\"growth\", moves is 12, expected 3 or fewer",
+        "\"growth\", dead is 0, expected 1 or more",
+        "\"growth\", tolerated is 1 for host, expected 9 or more",
     ] {
         assert!(report.contains(missed), "{missed}: {report}");
     }
@@ -74,7 +74,7 @@ fn a_story_heeds_who_is_drained_and_held() {
         let story = four.replace(r#""digits": 1"#, &rules);
         let report = told(&format!(r#"{{{story}, "rounds": {rounds}}}"#), status);
         // Who is held stays so, whether it is up or not.
-        let is_held = report.contains("round 2: moves is 0, expected 12 or more");
+        let is_held = report.contains("in round 2, moves is 0, expected 12 or more");
         assert_eq!(is_held, status == 1, "{report}");
     }
 }
@@ -246,7 +246,7 @@ fn growth_with_a_held_service_is_partly_done() {
     assert!(!answer(meta0(grow).current_dir(&folder), 0).contains("PARTLY"));
     let report = answer(meta0(&format!("{grow} --hold b:1")).current_dir(&folder), 0);
     assert!(report.contains("  PARTLY\n"), "{report}");
-    assert!(report.contains("\nnote: + h{3..6}.v: left: "), "{report}");
+    assert!(report.contains("\nnote: in the round \"+ h{3..6}.v\", left: "), "{report}");
 }
 
 #[test]

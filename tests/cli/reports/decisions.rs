@@ -81,7 +81,7 @@ fn a_comparison_names_the_rules_that_are_not_repeated() {
     assert!(report.contains("\nold rules 3 replicas on different hosts"), "{report}");
     assert!(report.contains("\nnew rules 3 replicas, at most 1 in a host (default)"), "{report}");
     let report = json(&folder, "compare --from-rules r.json --rules r.json", 0);
-    assert!(report["finding"] == "ok" && report["notes"].is_null(), "{report}");
+    assert!(report["finding"] == "ok" && report["notes"] == serde_json::json!([]), "{report}");
 }
 
 #[test]
@@ -91,7 +91,8 @@ fn pages_of_questions_begin_with_the_risk() {
     for command in ["outlive 1 site", "compare --from-rules r.json"] {
         text(&folder, &format!("{command} --html p.html"), 0);
         let page = fs::read_to_string(folder.path().join("p.html")).unwrap();
-        let (_, risk) = page.split_once("<h1").unwrap().0.split_once("risk stopped").unwrap();
+        let (_, risk) =
+            page.split_once("class=\"verdict").unwrap().0.split_once("risk stopped").unwrap();
         assert!(risk.contains("losing one site stops 50% of the containers"), "{risk}");
     }
     assert_eq!(json(&folder, "outlive 1 site", 0)["finding"], "at_risk");

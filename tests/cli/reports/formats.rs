@@ -31,8 +31,9 @@ fn the_json_of_a_small_check() {
     let json = check_three("--format json");
     let (counts, findings) = json.split_once(r#""drawbacks":"#).unwrap();
     let notes = concat!(
-        r#"{"severity":"note","about":"load","text":"rack r2 fills up first, with 66.7% of the "#,
-        r#"space usable at fair shares if all disks are equal: the cap rack=1 gives 50% of the replicas to 33% of the services"}]}"#,
+        r#"{"severity":"note","about":"load","text":"with fair loads, rack r2 fills up first, so 33% of the "#,
+        r#"disk space can't be used if all disks are equal: rack r1 already has every base (the cap rack=1), "#,
+        r#"so it can take no more"}]}"#,
         "\n"
     );
     assert!(findings.ends_with(notes), "{findings}");

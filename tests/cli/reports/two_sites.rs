@@ -110,9 +110,9 @@ fn a_warning_about_the_input_changes_the_first_word_and_fails_a_strict_plan() {
 fn a_loss_without_a_repair_is_no_plain_ok_and_has_the_cure() {
     let cluster = Cluster::new("a=x.r.h1.v b=y.r.h2.v c=z.r.h3.v");
     let (text, status) = cluster.run("lose x --at-most site=1");
-    assert!(status == 0 && text.starts_with("OK, BUT without x, no repair"), "{text}");
-    assert!(text.contains("\nwithout x, every base keeps its quorum\n"), "{text}");
-    assert!(text.contains("problem: without x, no repair"), "{text}");
+    let answer = "OK, BUT: without x, every base keeps its quorum, but no repair is possible\n";
+    assert!(status == 0 && text.starts_with(answer), "{text}");
+    assert!(text.contains("\nproblem: no repair is possible: "), "{text}");
     assert_eq!(hints(&text)[0], hints(&cluster.text("rebalance --down x --at-most site=1"))[0]);
 }
 
@@ -223,7 +223,9 @@ fn a_growth_names_its_step_and_what_remains() {
 
     let report = cluster.json(command);
     assert_eq!(report["finding"], "ok_but");
-    assert!(cluster.read("p.html").contains(r#"<h1 class="bad"><strong>OK, BUT</strong> in"#));
+    assert!(
+        cluster.read("p.html").contains(r#"<p class="verdict bad"><strong>OK, BUT</strong> in"#)
+    );
 }
 
 #[test]

@@ -122,7 +122,7 @@ fn missed_aims(printed: &str) -> impl Iterator<Item = &'static str> {
 fn verdict_of(line: &str) -> Option<&'static str> {
     for (words, name) in [
         ("OK:", "ok"),
-        ("OK, BUT ", "ok_but"),
+        ("OK, BUT", "ok_but"),
         ("NOT OK:", "not_ok"),
         ("AT RISK:", "at_risk"),
         ("PLANNED:", "planned"),

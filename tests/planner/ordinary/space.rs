@@ -54,10 +54,8 @@ fn the_usable_space_is_in_use_when_the_first_disk_is_full() {
             assert!((figure.to_f64() / recounted - 1.0).abs() < 1e-9, "seed {seed}: {space}");
         }
         let note = review.find(Concern::Load).filter(|note| note.text.contains("first"));
-        assert!(
-            note.is_none_or(|note| note.text.contains(&format!(" {space} usable:"))),
-            "{note:?}"
-        );
+        let unusable = format!(", so {}% of", 100.0 - (100.0 * usable / total).round());
+        assert!(note.is_none_or(|note| note.text.contains(&unusable)), "{note:?}");
     }
 }
 
@@ -82,7 +80,7 @@ fn a_maximum_load_that_fills_a_neighbour_is_named_as_the_cause() {
     let rules = rules(json!({"max_load": {"0": 16}}));
     let review = rules.bootstrap(&list("size", &[4; 6], 3)).unwrap();
     let note = &review.find(Concern::Load).unwrap().text;
-    assert!(note.contains("fills up first, with 53.3% of the space usable"), "{note}");
+    assert!(note.contains("fills up first, so 47% of the disk space"), "{note}");
     assert!(note.contains("the maximum loads give"), "{note}");
 }
 
