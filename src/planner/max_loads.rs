@@ -13,6 +13,9 @@
 //! flow serves the bases in turns, those with the fewest replicas up first. A later path may change the
 //! services of an earlier base, but not their number, so each turn places as many replicas as any flow.
 //! If a base without room has changed on the way, it is frozen and the flow is repeated.
+//!
+//! The room that a frozen base gives back may be useless to all bases that lack several replicas. Trying them in
+//! turn would take a flow for each. So after each flow that repairs no further base, more of them are skipped.
 
 use super::error::RebalanceError;
 use super::task::{LackOfRoom, Task};
@@ -136,9 +139,18 @@ impl<'a> Task<'a> {
         let mut goal =
             Task::whole_repair(mapping, &unlimited, &goal)?.without_other_work(goal, topology);
         let mut left_out = Vec::new();
+        let mut unrepaired_before = usize::MAX;
+        let mut skips = 0;
         loop {
             let task = Task::under(mapping, &unlimited, goal.clone(), rules).ok()?;
-            let (changed, unchanged) = task.bases_without_room(topology);
+            let (changed, unchanged) = task.bases_without_room(topology, skips);
+            let unrepaired = left_out.len() + changed.len() + unchanged.len();
+            if unrepaired >= unrepaired_before {
+                skips = usize::saturating_mul(skips, 4).saturating_add(3);
+            }
+            if !unchanged.is_empty() {
+                unrepaired_before = unrepaired;
+            }
             let is_final = changed.is_empty();
             let bases = if is_final { unchanged } else { changed };
             goal = task.sparing(goal, &bases);

@@ -48,10 +48,12 @@ impl Task<'_> {
     }
 
     /// The bases that keep lacking replicas if the most endangered ones choose first: those that the flow has
-    /// changed on the way, and the others. `limited` has the maximum loads.
+    /// changed on the way, and the others. If it has changed some, up to `skips` bases that lack several replicas
+    /// count as changed too. `limited` has the maximum loads.
     pub(in crate::planner) fn bases_without_room(
         &self,
         limited: &Topology,
+        skips: usize,
     ) -> (Vec<Base>, Vec<Base>) {
         let survey = self.survey();
         let base_at =
@@ -79,9 +81,14 @@ impl Task<'_> {
         let turns = short.chunk_by(|a, b| turn(a) == turn(b));
         let (bases, left) = start.solver_on(tree).fill_in_turns(turns);
 
-        let is_changed = |&base: &Base| {
-            bases.moves(base.index()) > 0 || bases.lost(base.index()).next().is_some()
+        let is_changed = |short: &Short| {
+            let base = short.base as usize;
+            bases.moves(base) > 0 || bases.lost(base).next().is_some()
         };
-        left.iter().map(|short| base_at(short.base)).partition(is_changed)
+        let (mut changed, mut others): (Vec<_>, Vec<_>) = left.into_iter().partition(is_changed);
+        if !changed.is_empty() {
+            changed.extend(others.extract_if(.., |short| short.lacking > 1).take(skips));
+        }
+        [changed, others].map(|some| some.iter().map(|short| base_at(short.base)).collect()).into()
     }
 }

@@ -156,6 +156,15 @@ fn the_bases_with_the_fewest_replicas_up_get_the_room() {
     assert!(after.services_of(base).all(|name| name < "x"), "{plan}");
 }
 
+/// Each base needs `b` and `c`. A flow for each base that finds room only on `b` would take hours.
+#[test]
+fn room_that_completes_no_base_is_not_offered_to_each_in_turn() {
+    let topology = notation::topology("a=h1.v b=h2.v<3 c=h3.v<2 x=h4.v!down y=h5.v!down");
+    let mapping = notation::filled(4, &["a", "x", "y"], "");
+    let plan = mapping.rebalance(&topology, &RebalanceOptions::new(notation::rules(3, 1))).unwrap();
+    assert_eq!((plan.moves(), plan.shortfall().unwrap().without_room.len()), (4, 65_534));
+}
+
 #[test]
 fn a_drain_waits_if_the_room_is_needed_for_a_dead_host() {
     let cluster = topology("a=h1<12 b=h2<4 c=h3 x=h4!down");
