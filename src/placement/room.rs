@@ -202,7 +202,7 @@ pub struct Unsatisfiable {
     /// if maximum loads are not the cause; serde then leaves out the key.
     ///
     /// With [`Rules::spread`], the maximum loads also change the even caps. If replicas can't move,
-    /// this number then works, but a higher one may fail, and a lower one may work too.
+    /// this number then works and the next lower one doesn't, but a still lower one may work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_load: Option<u64>,
 }

@@ -23,6 +23,7 @@ use crate::cluster::{Base, Topology};
 use crate::mapping::PrefixMapping;
 use crate::placement::{RulesInForce, Unsatisfiable};
 use crate::proof::{Goal, Role};
+use crate::util::bisect;
 
 impl<'a> Task<'a> {
     /// Resolves the names of a goal, and prepares its task.
@@ -59,6 +60,16 @@ impl<'a> Task<'a> {
                 Task::fitting(mapping, &topology.with_max_loads_raised(load), &goal, loosest)
         {
             proof.max_load = next.max_load.max(Some(load + 1));
+        }
+        // Exception: a higher maximum can loosen the even caps, so the bound may be too high.
+        let fits = |load| {
+            Task::fitting(mapping, &topology.with_max_loads_raised(load), &goal, loosest).is_ok()
+        };
+        if let Some(load @ 2..) = proof.max_load
+            && goal.rules().is_spread()
+            && fits(load - 1)
+        {
+            proof.max_load = Some(bisect(1, load - 1, fits));
         }
         Err(RebalanceError::Unsatisfiable(proof))
     }
