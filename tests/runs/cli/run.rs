@@ -226,7 +226,7 @@ fn a_namespace_grows_by_a_plan() {
         "dry_run": false, "changes": 18, "done_before": 0, "down": [], "restored": [],
         "starting_empty": [], "returning": [], "blocked": [], "foreign": [], "done": 18, "left": 0,
         "stopped": false, "failure": null, "stuck": [], "old_copies": [], "unflushed": [],
-        "slow_copies": 0, "finding": "done",
+        "slow_copies": 0, "notes": [],
     });
     assert_eq!(report, expected);
     assert_eq!(lab.server.requests("admin/copy"), 18);
