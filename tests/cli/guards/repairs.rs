@@ -105,7 +105,7 @@ fn each_figure_for_now_counts_the_services_that_are_down() {
         plan.contains(&format!("safer: the loss of one rack can stop {worst} bases now")),
         "{plan}"
     );
-    let check = report("x1 x2 y1 y2 y3", "check --down y1 --all", 1);
+    let check = report("x1 x2 y1 y2 y3", "check --down x1 --all", 1);
     assert!(check.contains(" bases now (") && check.contains(" before the outage)"), "{check}");
 }
 
