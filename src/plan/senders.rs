@@ -190,6 +190,14 @@ impl Plan {
         let mut copies = 0;
         let mut live_sites = Vec::new();
         for changes_of_base in changes.chunk_by(|a, b| a.base == b.base) {
+            // A leaver that is up sends its own file, so the other replicas don't matter.
+            if let [RawChange { from, to, .. }] = changes_of_base
+                && let Some(site) = plan_sites.if_up(from.index())
+            {
+                let receiver = plan_sites.get(to.index());
+                copies += usize::from(receiver.is_some_and(|receiver| receiver.site != site));
+                continue;
+            }
             let cells = mapping.cells(changes_of_base[0].base.into());
             live_sites.clear();
             live_sites.extend(cells.iter().filter_map(|name| mapping_sites.if_up(name.index())));
