@@ -100,7 +100,8 @@ fn each_figure_for_now_counts_the_services_that_are_down() {
 
     let growth =
         "rebalance --services s.csv --mapping m.json --digits 2 --down x1 --add z.z{1,2}.d";
-    let plan = answer(meta0(growth).current_dir(&bootstrapped(hosts)), 0);
+    let folder = bootstrapped(hosts);
+    let plan = answer(meta0(growth).current_dir(&folder), 0);
     assert!(
         plan.contains(&format!("safer: the loss of one rack can stop {worst} bases now")),
         "{plan}"
