@@ -16,6 +16,9 @@ pub(super) struct Load {
     pub(super) now: i64,
     /// After the plan.
     pub(super) end: i64,
+    /// The second entries of it in a base that the plan removes. Each removal lowers `now`, but these make no
+    /// room. So they count in `now` until they go.
+    repeats: i64,
     /// One replica above the band and the old load. This replica lets a ring of moves begin.
     band_limit: i64,
     /// The limit for all moves: the maximum load, or the load before or after the plan.
@@ -37,6 +40,7 @@ impl Load {
     const UNLIMITED: Self = Self {
         now: 0,
         end: 0,
+        repeats: 0,
         band_limit: i64::MAX,
         hard_limit: i64::MAX,
         reserved: 0,
@@ -80,6 +84,12 @@ impl Room {
             if let Some(sender) = services.get_mut(item.from.index()) {
                 sender.end -= 1;
                 sender.gives = true;
+                let entries = || cluster.row(item.base).filter(|&holder| holder == item.from);
+                if item.to.is_none() && entries().count() > 1 {
+                    sender.repeats += 1;
+                    sender.now += 1;
+                    sender.end += 1;
+                }
             }
             if let Some(receiver) = services.get_mut(item.to.index()) {
                 receiver.end += 1;
@@ -117,8 +127,9 @@ impl Room {
             if load.is_relay() {
                 let band =
                     shares.map_or(load.end, |shares| signed(shares.service_band(index).ceil));
-                load.hard_limit = load.maximum.max(load.now).max(load.end);
-                load.band_limit = band.max(load.now).saturating_add(1).min(load.hard_limit);
+                let before = load.now - load.repeats;
+                load.hard_limit = load.maximum.max(before).max(load.end);
+                load.band_limit = band.max(before).saturating_add(1).min(load.hard_limit);
             }
         }
     }

@@ -17,7 +17,7 @@ use rand::{RngExt, SeedableRng};
 use crate::bands::{Bands, Distance, Kept};
 use crate::instance::{Cluster, seeds};
 use crate::judges::order::{danger, find_overload, least_dangers, peak_overload};
-use crate::notation::{digits, with_services};
+use crate::notation::{digits, mapping, topology, with_services};
 use crate::{depth, domains, figures, judge};
 
 /// A change of a cluster with the default caps, and its complete plan.
@@ -391,4 +391,31 @@ fn a_base_that_has_to_pass_a_weaker_state_is_finished_before_many_others_begin()
         let plan = mapping.rebalance(&topology, &options).unwrap();
         assert_eq!((plan.moves(), with_four(mapping.apply(&plan).unwrap())), (moves, 0));
     }
+}
+
+/// `c` is at its maximum, and its bases also name it by its id. These entries leave no room when they go.
+#[test]
+fn a_second_name_of_a_full_service_makes_no_room_on_it() {
+    let topology = topology(
+        "a=h0.v0<12 b=s0.r2.h0.v0<12 c#c2=s0.r1.h0.v0<12 d#d2=h0.v0<12 \
+         e=r2.h1.v0<12 f=r0.h0.v0<12 g=r0.h0.v0<12 h#h2=h1.v0<12",
+    );
+    let mapping = mapping(
+        1,
+        "0: b c f h y c2 | 1: c e g h x c2 | 2: b c d f z c2 | 3: a b e f z | \
+         4: b d e f x d2 | 5: c d f h z c2 | 6: a b c h x c2 | 7: a b e h y h2 | \
+         8: c e g h x c2 | 9: c e f h y c2 | A: a c g h y c2 | B: b c d h y c2 | \
+         C: a b c f y c2 | D: c d g h y c2 | E: b c d g x c2 | F: b d e h z d2",
+    );
+    let options = RebalanceOptions::new(Rules::new(5).unwrap())
+        .tolerance("1/5".parse().unwrap())
+        .hold(["d", "h"])
+        .hold_bases(digits(1).base(0xA))
+        .max_moves_per_base(1);
+
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    plan.verify(&mapping, &topology).unwrap();
+    let after = mapping.apply(&plan).unwrap();
+    let on_c = after.iter().filter(|(base, _)| after.services_of(*base).any(|name| name == "c"));
+    assert!(plan.moves() > 0 && on_c.count() <= 12, "{plan}");
 }
