@@ -174,8 +174,9 @@ fn assert_text_has_the_warnings(files: &Files<'_>, command: &str, review: &Revie
     let warnings = printed.lines().filter(|line| line.starts_with("warning: ")).join("\n");
     let fatal_levels = new_fatal_levels(mapping, &review.after, topology).unwrap_or_default();
     if !fatal_levels.is_empty() {
-        let new_losses = ["none before", "until the failed services are back"];
-        assert!(new_losses.iter().any(|words| warnings.contains(words)), "{command}: {printed}");
+        let blames_outage = crate::judge::has_down(mapping, topology, |_| true)
+            && warnings.contains("until the failed services are back");
+        assert!(warnings.contains("none before") || blames_outage, "{command}: {printed}");
     }
 
     let waiting = review.plan.bases_without_steps(mapping, topology).unwrap();
