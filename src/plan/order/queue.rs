@@ -89,8 +89,9 @@ impl<'a> Queue<'a> {
                 units.retain(|unit| !self.take_unit(unit.clone(), IfFull::Wait));
             }
             self.take_with_room(&mut units);
-            self.take_with_room(&mut waiting);
+            // A unit that has waited can make room for one of this stage.
             waiting.append(&mut units);
+            self.take_with_room(&mut waiting);
 
             let next = groups.peek().map(|(group, _)| group.stage);
             let is_last = next.is_none_or(|next| next.old_wave() != stage.old_wave());

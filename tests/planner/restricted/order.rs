@@ -132,7 +132,8 @@ impl Case {
 #[test]
 fn a_larger_limit_gives_a_longer_part_of_the_same_plan() {
     let mut unused = 0;
-    for (case, mut rng) in cases(1_500) {
+    // With this seed, a repair of an earlier stage makes room for those of the last stage.
+    for (case, mut rng) in cases(1_500).chain([case_of(87_059_455_241_356_428)]) {
         let mut shorter = BTreeSet::new();
         let plans = case
             .limits(&mut rng)
