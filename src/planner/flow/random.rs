@@ -35,7 +35,12 @@ impl Random {
         let mask = count - 1;
         let half_bits = count.ilog2().div_ceil(2);
         let first_factor = self.below(count) | 1;
-        let second_factor = self.below(count) | 1;
+        let mut second_factor = self.below(count) | 1;
+        // With this factor, the two shifts cancel each other. Every second base of the order would then make
+        // whole groups of 16, as in a mapping with fewer digits.
+        if half_bits >= 4 && second_factor % (2 << half_bits) == (1 << half_bits) + 1 {
+            second_factor += 2;
+        }
         let offset = self.below(count);
         // Each step is a bijection modulo `count`: a product with an odd number, a sum with a
         // constant, or an exclusive or with the upper bits.
@@ -62,6 +67,14 @@ mod tests {
         fn an_order_has_each_number_once(seed in any::<u64>(), bits in 0..13_u32) {
             let order = Random::new([seed].into_iter()).order(1 << bits);
             prop_assert!(order.sorted().eq(0..1 << bits));
+        }
+    }
+
+    #[test]
+    fn every_second_number_of_an_order_makes_no_whole_groups() {
+        for seed in 0..500 {
+            let half = Random::new([seed].into_iter()).order(256).step_by(2);
+            assert!(half.map(|number| number / 16).unique().count() > 8, "seed {seed}");
         }
     }
 }

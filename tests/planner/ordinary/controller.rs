@@ -451,6 +451,13 @@ fn a_growth_of_three_services_does_not_look_like_fewer_digits() {
     live(121, &mut StdRng::seed_from_u64(121), &mut Tally::default());
 }
 
+/// A growth gives every second base of its order to one service, and a dead host then leaves no other difference.
+#[test]
+fn a_growth_of_six_services_does_not_look_like_fewer_digits() {
+    let seed = 87_059_455_241_357_364;
+    live(seed, &mut StdRng::seed_from_u64(seed), &mut Tally::default());
+}
+
 /// A counterexample: the default caps of a small new site make this growth less safe, so it needs a person.
 #[test]
 fn a_growth_with_more_than_three_replicas_can_need_a_person() {
