@@ -157,15 +157,22 @@ impl<'a> Context<'a> {
         options: &RebalanceOptions,
     ) -> Result<Self, RebalanceError> {
         let goal = Goal::Rebalance(mapping.options_of_plan(topology, options)?);
-        let task = Task::new(mapping, topology, goal)?;
+        let task = Task::repairing(mapping, topology, goal.clone())?;
+        // A repair that lacks room holds services and bases which the caller hasn't held.
+        let given = match task.lack_of_room {
+            Some(_) => Task::new(mapping, &topology.without_max_loads(), goal)?.goal,
+            None => task.goal.clone(),
+        };
         let Task {
             mapping, topology: drained, bounds: Bounds { rules, shares, caps }, goal, ..
         } = task;
-        let Goal::Rebalance(options) = goal else { unreachable!("the goal is a rebalance") };
+        let (Goal::Rebalance(planned), Goal::Rebalance(options)) = (goal, given) else {
+            unreachable!("the goal is a rebalance")
+        };
 
         let check_options =
-            CheckOptions::new(options.rules).tolerance(options.tolerance).examples(0);
-        let report = mapping.check_with_holds(&drained, &check_options, &options.hold);
+            CheckOptions::new(planned.rules).tolerance(planned.tolerance).examples(0);
+        let report = mapping.check_with_holds(&drained, &check_options, &planned.hold);
         let mut loads = vec![0; drained.services().len()];
         for load in report.loads() {
             if let Some(service) = load.service {

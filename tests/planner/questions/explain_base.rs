@@ -93,16 +93,11 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         let held = if seed % 2 == 0 { instance.some_services() } else { Vec::new() };
         let options = rebalancing(*rules).tolerance(*tolerance).hold(held.clone());
         let base = choose_base(mapping, seed);
+        let plan = mapping.rebalance(topology, &options);
         let explained = match mapping.explain_base(topology, base, &options) {
             Ok(explained) => explained,
             // Held services can leave the others no room under their maximum loads.
-            Err(error) => {
-                let plan = mapping.rebalance(topology, &options);
-                assert!(
-                    plan == Err(error) || plan.is_ok_and(|plan| crate::judge::lacks_room(&plan))
-                );
-                return;
-            }
+            Err(error) => return assert_eq!(plan, Err(error)),
         };
 
         let row = mapping.services_of(base).collect_vec();
@@ -111,6 +106,10 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         }
         let trial = Trial { instance: &instance, base, row, kept: instance.kept(&held), held };
         assert_lists_every_service(&explained, &trial);
+        // A repair that lacks room has other bands than the judge.
+        if judge::lacks_room(&plan.unwrap()) {
+            return;
+        }
         for alternative in explained.alternatives {
             assert_has_cost_of_trial(&alternative, &trial);
             assert_blames_loads_only_without_excess(&alternative, &trial);
@@ -285,6 +284,25 @@ fn a_service_that_gets_no_new_replicas_has_its_reason() {
     let options = options.hold_bases([explained.base]);
     let explained = explain_first_base(&mapping, &topology, &options);
     assert_eq!(explained.alternatives[0].obstacle, Some(Obstacle::BaseHeld));
+}
+
+/// The repair leaves base F out, and keeps the replicas on `d`. The caller has held neither.
+#[test]
+fn a_repair_that_lacks_room_has_an_answer_without_holds() {
+    let topology = topology("a=h1 b=h2 c=h3<4 d=h4<2 x=h5!down");
+    let mapping = filled(1, &["a", "b", "x"], "1: a b d | 2: a b d | 3: a b d");
+    let options = rebalancing(notation::rules(3, 1));
+    let plan = mapping.rebalance(&topology, &options).unwrap();
+    let last = mapping.digits().base(15).unwrap();
+    assert!(judge::lacks_room(&plan) && !plan.changed_bases().contains(&last));
+
+    let explained = mapping.explain_base(&topology, last, &options).unwrap();
+    let obstacles = explained.alternatives.iter().map(|other| other.obstacle.clone()).collect_vec();
+    assert_eq!(obstacles, [None, Some(Obstacle::AtBandEnd)]);
+    for service in ["a", "b", "c", "d"] {
+        let load = mapping.explain_load(&topology, service, &options).unwrap();
+        assert_eq!(load.state, Some(ServiceState::Open));
+    }
 }
 
 #[test]
