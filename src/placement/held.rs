@@ -186,7 +186,9 @@ impl<'a> Held<'a> {
         if kind == ShareKind::HeldAndCapped
             && let Some(unheld) = self.shares_after_hold(rules)
         {
-            // A level keeps its caps if the replicas still fit. The likeliest loss comes first.
+            // A level keeps its caps if the replicas still fit. A cap gives way to a load that the bare caps
+            // demand. The likeliest loss comes first.
+            room = room.with_implied_loads(supply, rules);
             for level in [Level::Host, Level::Rack, Level::Site] {
                 let even_caps = unheld.even_caps(level, rules.to_rules());
                 let narrowed = room.preferring(supply, level, &even_caps);

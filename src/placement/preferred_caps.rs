@@ -52,6 +52,28 @@ impl Room {
         self
     }
 
+    /// The same room, in which a domain has to take what the others around it can't. Only the domains down
+    /// to the finest loosened level get such a least load, since finer ones don't change the excess.
+    pub(super) fn with_implied_loads(mut self, supply: Supply<'_>, rules: RulesInForce) -> Self {
+        let topology = supply.topology;
+        let levels = rules.bare_caps().iter().rposition(Option::is_some).map_or(0, |last| last + 1);
+        let mut wholes = vec![(0..topology.domains(Level::Site).len(), supply.replicas)];
+        for &level in &Level::ALL[..levels] {
+            let mut next = Vec::new();
+            for (parts, replicas) in wholes {
+                let room: u64 = parts.clone().map(|part| self.of(level, part)).sum();
+                for part in parts {
+                    let most = self.of(level, part);
+                    let least = replicas.saturating_sub(room - most).max(self.least(level, part));
+                    self.set_bounds(level, part, least..=most);
+                    next.push((topology.parts(&topology.domains(level)[part]), least));
+                }
+            }
+            wholes = next;
+        }
+        self
+    }
+
     /// Narrows the room to the loads that exceed the `caps` of the domains of a level least.
     pub(super) fn preferring(&self, supply: Supply<'_>, level: Level, caps: &[u16]) -> Narrowed {
         let allowed = |step: u64, domain: usize| {

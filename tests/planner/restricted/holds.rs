@@ -178,6 +178,16 @@ fn a_plan_with_held_services_that_are_down_matches_the_oracle() {
     figures::coverage("compared", compared);
 }
 
+/// The site `s1` has room for 24 replicas, so `s0` needs 24 although its even cap is 1. It gets no more.
+#[test]
+fn an_even_cap_gives_way_only_as_far_as_the_bare_caps_demand() {
+    let topology = topology("a=s0.r1.h1.v b=s0.r1.h2.v c=s1.r2.h3.v<5 d=s1.r2.h4.v e=s1.r3.h5.v");
+    let instance =
+        Instance::new(topology, mapping(1, "0: e | 5: e | E: e"), Rules::new(3).unwrap());
+    let restrictions = Restrictions { held: &["e"], ..Restrictions::default() };
+    assert!(compare_with_oracle(&instance, restrictions));
+}
+
 #[test]
 fn a_held_base_keeps_its_replicas_and_its_breaches() {
     let topology = topology("a=h1 b=h2 c=h3 d=h4");
