@@ -17,18 +17,34 @@ use proptest::prelude::*;
 
 use self::inputs::{clusters, many_replicas, patterns};
 use crate::bands::Bands;
-use crate::instance::{Instance, Size, for_all_core, instances};
+use crate::instance::{Instance, Size, for_all, for_all_core, instances, satisfiable};
 use crate::judge::{Caps, Rule, Standing};
 use crate::placement::share::mostly_default;
-use crate::{depth, domains};
+use crate::{depth, domains, notation};
 
 /// Only these instances have the rule `spread`, caps of named domains and maximum loads.
 #[test]
 fn the_check_agrees_on_the_instances_of_the_planner() {
-    for_all_core(1_000, instances(Size::SMALL).mostly_default(), |instance, seed| {
+    let test = |instance: Instance, seed| {
         let examples = usize::try_from(seed % 3).unwrap();
         assert_agrees(&instance.topology, &instance.mapping, instance.rules, examples);
-    });
+    };
+    for_all_core(1_000, instances(Size::SMALL).mostly_default(), test);
+    for_all(4_000, satisfiable(Size::SMALL).mostly_default().with_max_loads(), test);
+}
+
+/// The maximum loads of `r2` loosen the cap of racks. So `r2` keeps its bare cap, and `r1` has a floor.
+#[test]
+fn the_check_agrees_on_bare_caps_and_floors() {
+    let topology = notation::topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v<2 d=r2.h4.v<4");
+    let mapping = notation::mapping(1, "0: c d | 1: a c | 2: a b | 3: d");
+    let rules = Rules::new(2).unwrap();
+    let report = mapping.check(&topology, &CheckOptions::new(rules));
+    assert_eq!(
+        [BreachKind::Crowded, BreachKind::BelowFloor].map(|kind| report.count(kind)),
+        [1, 1]
+    );
+    assert_agrees(&topology, &mapping, rules, 1);
 }
 
 proptest! {
@@ -166,14 +182,25 @@ impl<'a> Recount<'a> {
         for (base, row) in mapping {
             let address_of = |name| find(topology, name).map_or(name, Service::address);
             let addresses = row.map(address_of).collect_vec();
-            recount.add_breaches(base, &Standing::of(addresses.iter().copied(), &caps));
+            recount.add_breaches(base, &addresses, &caps);
             recount.add_replicas(&addresses.into_iter().collect());
         }
         recount
     }
 
-    fn add_breaches(&mut self, base: Base, standing: &Standing) {
+    fn add_breaches(&mut self, base: Base, addresses: &[&str], caps: &Caps<'_>) {
+        let standing = Standing::of(addresses.iter().copied(), caps);
         let mut counts = standing.breaches.clone();
+        let known = addresses.iter().unique().filter_map(|address| find(self.topology, address));
+        let known = known.collect_vec();
+        if caps.floors.is_exceeded(&known, self.topology) {
+            counts.insert("crowded", 1);
+        }
+        // Only a base with all its replicas on available services can miss a floor.
+        let available = known.iter().filter(|service| domains::is_available(service)).count();
+        if [available, addresses.len()] == [usize::from(caps.rules.replicas()); 2] {
+            counts.insert("below_floor", caps.floors.is_missed(&known, self.topology).into());
+        }
         if standing.replicas > 0 && !standing.has_quorum() {
             counts.insert("without_quorum", 1);
             counts.insert("dead", usize::from(standing.up == 0));
