@@ -15,6 +15,7 @@ use crate::instance::{Instance, Size, for_all, for_all_core, satisfiable};
 use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
 use crate::oracle::{self, Restrictions};
 use crate::restricted::holds::gives_way;
+use crate::restricted::next_plan;
 use crate::{domains, figures, judge};
 
 const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
@@ -129,10 +130,14 @@ fn a_rebalance_after_a_bootstrap_or_a_rebalance_moves_nothing() {
         let Instance { topology, mapping, rules, .. } = &instance;
         let first =
             PrefixMapping::bootstrap(topology, mapping.digits(), &BootstrapOptions::new(*rules));
-        let plan = mapping.rebalance(topology, &rebalancing(*rules));
-        let rebalanced = plan.ok().map(|plan| mapping.apply(&plan).unwrap());
-        for result in first.ok().into_iter().chain(rebalanced) {
-            assert_eq!(result.rebalance(topology, &rebalancing(*rules)).unwrap().moves(), 0);
+        let options = rebalancing(*rules);
+        if let Ok(first) = first {
+            assert_eq!(first.rebalance(topology, &options).unwrap().moves(), 0);
+        }
+        if let Ok(plan) = mapping.rebalance(topology, &options)
+            && let Some(next) = next_plan(&plan, &mapping.apply(&plan).unwrap(), topology, &options)
+        {
+            assert_eq!(next.moves(), 0);
         }
     });
 }

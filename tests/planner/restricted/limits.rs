@@ -7,7 +7,8 @@ use itertools::Itertools;
 use meta0::{BootstrapOptions, Level, Plan, PrefixMapping, RebalanceOptions, Service};
 
 use super::{
-    assert_harmless, lettered, moves_by_base, rebalanced, services_to_drain, unrestricted,
+    assert_harmless, lettered, moves_by_base, next_plan, rebalanced, services_to_drain,
+    unrestricted,
 };
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, count_invalid};
@@ -227,11 +228,11 @@ fn assert_both_limits_kept(
     assert!(plan.moves() <= max_moves.min(complete.moves()));
     plan.verify(mapping, topology).unwrap();
 
-    let rest = mapping.apply(&plan).unwrap().rebalance(topology, options).unwrap();
+    let rest = next_plan(&complete, &mapping.apply(&plan).unwrap(), topology, options);
     // A base without room may keep what it had before a plan, so the next plan can have another goal.
     let is_valid = |plan: &Plan| plan.shortfall().is_none_or(|left| left.report.is_valid());
     if is_valid(&complete) {
-        assert_eq!(plan.moves() + rest.moves(), complete.moves());
+        assert_eq!(plan.moves() + rest.unwrap().moves(), complete.moves());
     }
     assert_harmless(instance, options, &plan)
 }

@@ -15,7 +15,7 @@ mod series;
 use std::collections::HashMap;
 
 use itertools::Itertools;
-use meta0::{Base, Level, Plan, PrefixMapping, RebalanceOptions, Rules, Topology};
+use meta0::{Base, Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules, Topology};
 
 use crate::bands::{Bands, Distance, Kept};
 use crate::instance::Instance;
@@ -47,6 +47,27 @@ fn lettered(words: &str) -> PrefixMapping {
 /// Options with the rules and the tolerance of an instance, and no restrictions.
 fn unrestricted(instance: &Instance) -> RebalanceOptions {
     rebalancing(instance.rules).tolerance(instance.tolerance)
+}
+
+/// The rebalance of a `mapping` on the way to the result of a `first` plan. `None` if this plan has only
+/// repaired what fits under the maximum loads, and no replica is down now. Too little room is an error then.
+#[track_caller]
+pub(crate) fn next_plan(
+    first: &Plan,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    options: &RebalanceOptions,
+) -> Option<Plan> {
+    let is_to_replace = |name: &str| !first.held().contains(&name);
+    match mapping.rebalance(topology, options) {
+        Err(RebalanceError::Unsatisfiable(error))
+            if judge::lacks_room(first) && !judge::has_down(mapping, topology, is_to_replace) =>
+        {
+            assert!(error.max_load.is_some(), "{error}");
+            None
+        }
+        plan => Some(plan.unwrap()),
+    }
 }
 
 /// Some services of an instance, none of which is held.

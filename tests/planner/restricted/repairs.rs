@@ -4,16 +4,16 @@
 use std::assert_matches;
 
 use itertools::Itertools;
-use meta0::{Level, PrefixMapping, RebalanceOptions, Topology};
+use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Topology};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-use super::{assert_harmless, crowded_rack, lettered, rebalanced};
+use super::{assert_harmless, crowded_rack, lettered, next_plan, rebalanced};
 use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{self, count_invalid, count_invalid_by};
+use crate::judge::{count_invalid, count_invalid_by};
 use crate::notation::{self, base, digits, filled, mapping, rebalancing, rules, show, topology};
 
 #[test]
@@ -181,13 +181,15 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
 
         // A dead base needs all its replicas at once, and perhaps a move that keeps loads even.
         let max_moves = usize::from(rules.replicas()) + 1;
-        let end = end_of_series(mapping.clone(), topology, &options.clone().max_moves(max_moves));
+        let small = options.clone().max_moves(max_moves);
+        let end = end_of_series(&complete, mapping.clone(), topology, &small);
         if !is_repaired(&end) {
             // The limit below: several bases have to be repaired together.
             stalled += 1;
-            let last = end.rebalance(topology, &options.clone().max_moves(max_moves)).unwrap();
+            let Some(last) = next_plan(&complete, &end, topology, &small) else { return };
             assert!(last.is_empty() && last.shortfall().is_some());
-            assert!(is_repaired(&end_of_series(end, topology, &options.max_moves(3 * max_moves))));
+            let larger = options.max_moves(3 * max_moves);
+            assert!(is_repaired(&end_of_series(&complete, end, topology, &larger)));
         }
     });
     figures::quality("stalled", stalled);
@@ -195,26 +197,35 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
 }
 
 fn end_of_series(
+    complete: &Plan,
     mut mapping: PrefixMapping,
     topology: &Topology,
     options: &RebalanceOptions,
 ) -> PrefixMapping {
     for _ in 0..200 {
-        let plan = match mapping.rebalance(topology, options) {
-            // Once no replica is down, too little room is an error.
-            Err(meta0::RebalanceError::Unsatisfiable(_))
-                if !judge::has_down(&mapping, topology, |_| true) =>
-            {
-                break;
-            }
-            plan => plan.unwrap(),
-        };
+        let Some(plan) = next_plan(complete, &mapping, topology, options) else { break };
         if plan.is_empty() {
             break;
         }
         mapping = mapping.apply(&plan).unwrap();
     }
     mapping
+}
+
+/// Each base needs `c`, which has room for 7. Once `x` is replaced, the missing bases are no reason for a
+/// partial plan.
+#[test]
+fn too_little_room_is_an_error_once_no_replica_is_down() {
+    let topology = topology("a=h1 b=h2 c=h3<7 d=h4");
+    let mapping = mapping(1, "8: c x");
+    let options = rebalancing(rules(3, 1)).hold(["d"]);
+    let first = mapping.rebalance(&topology, &options).unwrap();
+    let after = mapping.apply(&first).unwrap();
+    assert_eq!((after.managed_bases("x").count(), after.missing_bases().count()), (0, 9));
+    assert_matches!(
+        after.rebalance(&topology, &options),
+        Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(16)
+    );
 }
 
 /// Each of the two dead bases gets its 5 replicas together. A lower limit ends a series here.
