@@ -219,6 +219,10 @@ impl<'a> Inspection<'a> {
                 places.filter(|place| floor.places.contains(place)).count() < floor.least.into()
             };
             let Some(floor) = floors.all().iter().rev().find(is_missed) else { continue };
+            // A base that names a service twice is short.
+            if !row.iter().map(|name| places[name.index()]).all_unique() {
+                continue;
+            }
             breaches.add(BreachKind::BelowFloor, || {
                 let domain = topology.domains(floor.level)[floor.domain].name().to_owned();
                 let rule =

@@ -36,8 +36,8 @@ fn the_check_agrees_on_the_instances_of_the_planner() {
 /// The maximum loads of `r2` loosen the cap of racks. So `r2` keeps its bare cap, and `r1` has a floor.
 #[test]
 fn the_check_agrees_on_bare_caps_and_floors() {
-    let topology = notation::topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v<2 d=r2.h4.v<4");
-    let mapping = notation::mapping(1, "0: c d | 1: a c | 2: a b | 3: d");
+    let topology = notation::topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v<2 d#id=r2.h4.v<4");
+    let mapping = notation::mapping(1, "0: c d | 1: a c | 2: a b | 3: d | 4: d id");
     let rules = Rules::new(2).unwrap();
     let report = mapping.check(&topology, &CheckOptions::new(rules));
     assert_eq!(
