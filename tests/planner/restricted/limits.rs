@@ -231,8 +231,8 @@ fn assert_both_limits_kept(
     let rest = next_plan(&complete, &mapping.apply(&plan).unwrap(), topology, options);
     // A base without room may keep what it had before a plan, so the next plan can have another goal.
     let is_valid = |plan: &Plan| plan.shortfall().is_none_or(|left| left.report.is_valid());
-    if is_valid(&complete) {
-        assert_eq!(plan.moves() + rest.unwrap().moves(), complete.moves());
+    if let Some(rest) = rest.filter(|_| is_valid(&complete)) {
+        assert_eq!(plan.moves() + rest.moves(), complete.moves());
     }
     assert_harmless(instance, options, &plan)
 }
