@@ -24,6 +24,8 @@ pub(super) struct Lanes {
     search: u32,
     /// For each service, whether a search has found no room from there.
     is_stuck: Vec<bool>,
+    /// For each service, those that a search for a ring has reached from there in vain. Empty if none has failed.
+    dead_ends: Vec<Vec<Holder>>,
     queue: Vec<Holder>,
 }
 
@@ -67,6 +69,7 @@ impl Lanes {
             visits: vec![Visit::default(); holders],
             search: 0,
             is_stuck: vec![false; holders],
+            dead_ends: vec![Vec::new(); holders],
             queue: Vec::new(),
         }
     }
@@ -83,6 +86,24 @@ impl Lanes {
     /// Lets searches try the services again from which they have found no room.
     pub(super) fn retry_all(&mut self) {
         self.is_stuck.fill(false);
+    }
+
+    /// Notes what the last search has reached. It must have failed, and have followed [`Lanes::retry_all`].
+    pub(super) fn note_dead_end(&mut self, full: Holder) {
+        self.dead_ends[full.index()].clone_from(&self.queue);
+    }
+
+    /// Forgets the dead ends too.
+    pub(super) fn forget(&mut self) {
+        self.retry_all();
+        self.dead_ends.iter_mut().for_each(Vec::clear);
+    }
+
+    /// False if a failed search from a full service has reached no sender of these changes. They then make no
+    /// room for a ring through it.
+    pub(super) fn may_reach(&self, full: Holder, changes: &[Item]) -> bool {
+        let reached = &self.dead_ends[full.index()];
+        reached.is_empty() || changes.iter().any(|change| reached.contains(&change.from))
     }
 
     /// The shortest path from a service to room, in the order in which its changes can be made: the
@@ -128,15 +149,18 @@ impl Lanes {
         // Backwards, so that an empty lane can make way for one that is done.
         for number in (0..lanes.len()).rev() {
             let lane = &mut lanes[number];
+            // Most lanes end here, before their changes are read.
+            let visit = self.visits.get_mut(lane.to.index());
+            if visit.as_ref().is_some_and(|visit| visit.search == self.search) {
+                continue;
+            }
             while lane.items.pop_if(|index| !(search.can_take)(*index as usize)).is_some() {}
             let Some(&index) = lane.items.last() else {
                 lanes.swap_remove(number);
                 continue;
             };
             let item = &search.items[index as usize];
-            let visit = self.visits.get_mut(item.to.index());
-            let is_visited = visit.as_ref().is_some_and(|visit| visit.search == self.search);
-            if is_visited || item.stage.old_wave() > search.stage.old_wave() {
+            if item.stage.old_wave() > search.stage.old_wave() {
                 continue;
             }
             let left = search.room.left_for(item);
@@ -145,7 +169,9 @@ impl Lanes {
                     return Some(index);
                 }
                 best = Some(best.map_or((item.stage, index), |best| best.min((item.stage, index))));
-            } else if let (0, Some(visit)) = (left, visit) {
+            } else if let (0, Some(visit)) = (left, visit)
+                && !self.is_stuck[item.to.index()]
+            {
                 *visit = Visit { search: self.search, by: index };
                 self.queue.push(item.to);
             }

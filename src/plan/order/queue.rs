@@ -129,7 +129,7 @@ impl<'a> Queue<'a> {
         let mut left_before = usize::MAX;
         while (1..left_before).contains(&units.len()) {
             left_before = units.len();
-            self.retry_searches();
+            self.lanes.iter_mut().for_each(Lanes::forget);
             units.retain(|unit| !self.take_unit(unit.clone(), IfFull::MakeRoom));
             if units.len() == left_before {
                 units.retain(|unit| !self.take_unit(unit.clone(), IfFull::CloseRing));
@@ -137,10 +137,12 @@ impl<'a> Queue<'a> {
         }
     }
 
-    fn retry_searches(&mut self) {
-        if let Some(lanes) = &mut self.lanes {
-            lanes.retry_all();
-        }
+    /// Whether a ring may lead from the receiver of a move back to its base.
+    fn may_close_ring(&self, index: usize) -> bool {
+        let item = &self.items[index];
+        let from_first = &self.items[index - item.position as usize..];
+        let of_base = from_first.chunk_by(|a, b| a.base == b.base).next().unwrap_or_default();
+        self.lanes.as_ref().is_none_or(|lanes| lanes.may_reach(item.to, of_base))
     }
 
     /// Takes the changes of a unit as far as its base has moves left. Returns false, and takes
@@ -191,10 +193,15 @@ impl<'a> Queue<'a> {
         while let left @ ..=0 = self.room.left_for(item) {
             let has_made_room = match (if_full, left) {
                 (IfFull::Wait, _) => return false,
+                (IfFull::CloseRing, 0) if !self.may_close_ring(index) => return false,
                 (IfFull::CloseRing, 0) | (IfFull::Overfill, _) => {
                     self.take(index, false);
-                    self.retry_searches();
-                    return self.relieve(item, false) || if_full == IfFull::Overfill;
+                    self.lanes.iter_mut().for_each(Lanes::retry_all);
+                    let is_closed = self.relieve(item, false);
+                    if !is_closed && let Some(lanes) = &mut self.lanes {
+                        lanes.note_dead_end(item.to);
+                    }
+                    return is_closed || if_full == IfFull::Overfill;
                 }
                 (IfFull::MakeRoom | IfFull::CloseRing, _) => self.relieve(item, !is_halfway),
             };
