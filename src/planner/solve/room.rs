@@ -28,6 +28,10 @@ impl Task<'_> {
         let excess = places.clone().map(|place| start.kept.loads[place.index()] - room(place, 0));
         let tree = LoadTree::without_arcs(excess);
         let mut solver = start.solver_on(tree);
+        // Each replica that a base lacks costs one move anywhere, so these moves are tight at the potential 1.
+        solver.ignore_spread();
+        solver.tree.potential.fill(1);
+        solver.fill_directly();
 
         // The replicas that are left can only go to the services that they reach, and these are full. So
         // the maximum has to rise until they have this room. The same flow then continues.

@@ -90,7 +90,7 @@ impl Solver<'_> {
     ) -> Receivers {
         let total_deficit = self.tree.total_deficit();
         let to_receive = needed.min(total_deficit);
-        let mut places = Vec::with_capacity(total_deficit);
+        let mut places = Vec::with_capacity(to_receive + self.caps.places());
         for place in self.lacking_services().filter(|&place| may_receive(self, place)) {
             let deficit = usize::try_from(-self.tree.excess[place.index()]).unwrap_or_default();
             let part = (deficit as u64 * to_receive as u64).div_ceil(total_deficit as u64);
