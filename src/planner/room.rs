@@ -168,8 +168,12 @@ impl FullDomains {
     /// The same with floors. In a domain that is full with its reserved replicas, only these have room.
     #[inline(never)]
     fn fill_with_floors(&mut self, caps: &Caps) {
+        let reserved = caps.floors.reserved(&self.held.iter().copied());
+        let leaves_a_replica = reserved.leaves_a_replica(self.held.len());
+        if leaves_a_replica && reserved.domains().next().is_none() {
+            return self.fill_by_tiers(caps);
+        }
         let Self { intervals, held } = self;
-        let reserved = caps.floors.reserved(&held.iter().copied());
         let mut close = |domain: Range<usize>, spares_reserved: bool| {
             let is_spared = |open: &&Range<usize>| spares_reserved && is_within(open, &domain);
             let mut first = domain.start;
@@ -185,14 +189,20 @@ impl FullDomains {
             }
         };
 
-        if !reserved.leaves_a_replica(held.len()) {
+        if !leaves_a_replica {
             close(0..caps.places(), true);
         }
         let lacking = reserved.domains().map(|domain| Place::new(domain.start));
-        for place in held.iter().copied().chain(lacking) {
+        let is_open = |place: &Place| {
+            leaves_a_replica || reserved.domains().any(|domain| domain.contains(&place.index()))
+        };
+        for place in held.iter().copied().filter(is_open).chain(lacking) {
             for domain in caps.tiers.iter().filter_map(|tier| tier.around(place)) {
                 let Tile { places, most } = domain.tile();
-                let taken = domain.count_in(held) + reserved.within(&places);
+                // A vectorized count takes longer for so few services.
+                let inside = held.iter().skip_while(|place| place.index() < places.start);
+                let inside = inside.take_while(|place| place.index() < places.end).count();
+                let taken = inside + reserved.within(&places);
                 if taken >= most.into() {
                     close(places, taken == usize::from(most));
                 }
