@@ -42,6 +42,8 @@ pub(super) struct Search<'a, F> {
     pub(super) room: &'a Room,
     /// That of the move which needs room.
     pub(super) stage: Stage,
+    /// The base of this move, if the path has to share its wave. A wave has only one change of a base.
+    pub(super) shares_wave_with: Option<u16>,
     pub(super) can_take: F,
 }
 
@@ -124,11 +126,7 @@ impl Lanes {
         while let Some(&sender) = self.queue.get(reached) {
             reached += 1;
             if let Some(last) = self.leave(sender, search) {
-                let earlier = |&index: &u32| {
-                    let sender = search.items[index as usize].from;
-                    (sender != full).then(|| self.visits[sender.index()].by)
-                };
-                return std::iter::successors(Some(last), earlier).collect();
+                return path_to(last, full, &self.visits, search.items).collect();
             }
         }
         for stuck in &self.queue {
@@ -150,8 +148,7 @@ impl Lanes {
         for number in (0..lanes.len()).rev() {
             let lane = &mut lanes[number];
             // Most lanes end here, before their changes are read.
-            let visit = self.visits.get_mut(lane.to.index());
-            if visit.as_ref().is_some_and(|visit| visit.search == self.search) {
+            if self.visits.get(lane.to.index()).is_some_and(|visit| visit.search == self.search) {
                 continue;
             }
             while lane.items.pop_if(|index| !(search.can_take)(*index as usize)).is_some() {}
@@ -163,19 +160,33 @@ impl Lanes {
             if item.stage.old_wave() > search.stage.old_wave() {
                 continue;
             }
+            if let Some(first) = search.shares_wave_with {
+                let earlier = path_to(index, self.queue[0], &self.visits, search.items).skip(1);
+                let mut bases =
+                    earlier.map(|index| search.items[index as usize].base).chain([first]);
+                if bases.any(|base| base == item.base) {
+                    continue;
+                }
+            }
             let left = search.room.left_for(item);
             if left > 0 {
                 if item.stage <= search.stage {
                     return Some(index);
                 }
                 best = Some(best.map_or((item.stage, index), |best| best.min((item.stage, index))));
-            } else if let (0, Some(visit)) = (left, visit)
-                && !self.is_stuck[item.to.index()]
-            {
-                *visit = Visit { search: self.search, by: index };
+            } else if left == 0 && !self.is_stuck[item.to.index()] {
+                self.visits[item.to.index()] = Visit { search: self.search, by: index };
                 self.queue.push(item.to);
             }
         }
         best.map(|(_, index)| index)
     }
+}
+
+/// The changes that lead from a full service to a `last` one, backwards.
+fn path_to(last: u32, full: Holder, visits: &[Visit], items: &[Item]) -> impl Iterator<Item = u32> {
+    std::iter::successors(Some(last), move |&index| {
+        let sender = items[index as usize].from;
+        (sender != full).then(|| visits[sender.index()].by)
+    })
 }

@@ -197,13 +197,15 @@ impl<'a> Queue<'a> {
                 (IfFull::CloseRing, 0) | (IfFull::Overfill, _) => {
                     self.take(index, false);
                     self.lanes.iter_mut().for_each(Lanes::retry_all);
-                    let is_closed = self.relieve(item, false);
+                    let is_closed = self.relieve(item, if_full, false);
                     if !is_closed && let Some(lanes) = &mut self.lanes {
                         lanes.note_dead_end(item.to);
                     }
                     return is_closed || if_full == IfFull::Overfill;
                 }
-                (IfFull::MakeRoom | IfFull::CloseRing, _) => self.relieve(item, !is_halfway),
+                (IfFull::MakeRoom | IfFull::CloseRing, _) => {
+                    self.relieve(item, IfFull::MakeRoom, !is_halfway)
+                }
             };
             // The path may have spent the last move of this base.
             if !has_made_room || !self.is_affordable(index) {
@@ -216,7 +218,7 @@ impl<'a> Queue<'a> {
 
     /// Takes the fewest changes that take a replica from the receiver of a move. Returns whether there
     /// are any. `may_end` tells whether a plan may end after each of them.
-    fn relieve(&mut self, item: &Item, may_end: bool) -> bool {
+    fn relieve(&mut self, item: &Item, if_full: IfFull, may_end: bool) -> bool {
         let mut lanes = self.lanes.take().unwrap_or_else(|| {
             let open = self.sorted.iter().copied().filter(|&index| !self.is_taken[index as usize]);
             Lanes::new(self.items, open, self.room.len())
@@ -228,7 +230,14 @@ impl<'a> Queue<'a> {
                 && self.is_ready(index)
                 && self.is_affordable(index)
         };
-        let search = Search { items: self.items, room: &self.room, stage: item.stage, can_take };
+        let is_one_wave = if_full == IfFull::CloseRing && self.grouping == Grouping::ByLayer;
+        let search = Search {
+            items: self.items,
+            room: &self.room,
+            stage: item.stage,
+            shares_wave_with: is_one_wave.then_some(item.base),
+            can_take,
+        };
         let path = lanes.find(item.to, &search);
         self.lanes = Some(lanes);
 

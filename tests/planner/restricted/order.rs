@@ -204,8 +204,9 @@ fn no_other_part_of_the_plan_leaves_less_danger() {
 fn loads_keep_their_limits_after_each_wave_and_each_limited_plan() {
     let mut judged = 0;
     let mut rings = 0;
-    // The limited plan of this seed ends above a band, and other moves come forward before the urgent ones.
-    for (case, mut rng) in cases(1_500).chain([case_of(375)]) {
+    // The limited plan of the first seed ends above a band, and other moves come forward before the urgent ones.
+    // In that of the second, the shortest ring has two changes of one base.
+    for (case, mut rng) in cases(1_500).chain([375, 87_059_455_241_356_661].map(case_of)) {
         let Some(bands) = case.bands() else { continue };
         let Case { seed, mapping, topology, options, complete } = &case;
         let per_base = mapping.rebalance(topology, &options.clone().max_moves_per_base(1)).unwrap();
