@@ -20,7 +20,7 @@ const DEFAULT_COUNT: u64 = 300;
 /// Up to this number of services, each command should take under a second.
 const ORDINARY: usize = 1_000;
 
-/// The number of cases whose files are written.
+/// The number of cases whose files are written, unless more take over a second.
 const WORST: usize = 10;
 
 /// Each command runs this often. The shortest time counts, since other work only adds to it.
@@ -52,7 +52,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     print_row("all", ordinary.iter().copied());
     print_row("all, with more services", large.into_iter());
-    for measured in ordinary.iter().rev().take(WORST) {
+    let too_slow = ordinary.iter().filter(|measured| measured.time.as_secs() > 0).count();
+    for measured in ordinary.iter().rev().take(too_slow.max(WORST)) {
         print_replay(measured)?;
     }
     Ok(())
