@@ -228,6 +228,17 @@ fn too_little_room_is_an_error_once_no_replica_is_down() {
     );
 }
 
+/// A counterexample: `c` has room to replace `x`, but the short bases make the whole plan fail.
+#[test]
+fn short_bases_without_room_can_stop_the_repair_of_a_replica_that_is_down() {
+    let topology = topology("a=h1 b=h2 c=h3<4 x=h4!down");
+    let mapping = filled(1, &["a", "b"], "0: a b x");
+    assert_matches!(
+        mapping.rebalance(&topology, &rebalancing(rules(3, 1))),
+        Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(16)
+    );
+}
+
 /// Each of the two dead bases gets its 5 replicas together. A lower limit ends a series here.
 #[test]
 fn a_dead_base_gets_all_its_replicas_or_none() {
