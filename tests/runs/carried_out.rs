@@ -27,6 +27,7 @@ mod player;
 mod progress;
 mod rare;
 mod request_log;
+mod restart_model;
 mod restarts;
 mod restores;
 mod schedule;
