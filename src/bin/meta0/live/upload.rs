@@ -90,7 +90,8 @@ impl Namespace {
         let name = escaped(&self.name);
         let text = format!("the namespace {name} has a mapping already. Nothing was changed");
         let hint = "`meta0 rebalance --plan FILE` plans a change that keeps its data";
-        Err(Failure::new(text).hint(hint))
+        let cause = "unlike `openio directory bootstrap --force`, no option replaces a mapping: clients would lose their data";
+        Err(Failure::of_note(Note::with_hint("mapping", text, hint).because(cause)))
     }
 
     /// Gives the namespace its first mapping. Asks the user first, unless `yes` is set.
