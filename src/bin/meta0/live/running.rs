@@ -9,7 +9,7 @@ use meta0::run::{RunMark, RunReport};
 
 use crate::cluster::topology::find_service;
 use crate::input::Placement;
-use crate::live::{Namespace, unix_time};
+use crate::live::{Namespace, Proxy, unix_time};
 use crate::text::note::Note;
 use crate::text::words::{agree, first_names, quoted, quoted_option, quoted_path};
 
@@ -107,7 +107,7 @@ pub(crate) fn unnamed_hints(namespace: &Namespace, unnamed: &[String]) -> [Strin
     let named = namespace.proxies.iter().map(ToString::to_string);
     let all: Vec<_> = named.chain(unnamed.iter().cloned()).collect();
     [
-        format!("only if the proxy is dead: {}", deregister_hint(unnamed.first().map_or("ADDRESS", String::as_str))),
+        format!("only if the proxy is dead: {}", deregister_hint(unnamed.first().map_or("ADDRESS", String::as_str), &namespace.proxies[0])),
         format!("otherwise name every proxy, here or in the rules file: {}", quoted_option("--proxy", &all.join(","))),
         "if you have named a proxy by another address, or by a host name of several proxies, use the listed \
          address, on a machine that reaches it"
@@ -116,12 +116,15 @@ pub(crate) fn unnamed_hints(namespace: &Namespace, unnamed: &[String]) -> [Strin
 }
 
 /// How to make the conscience forget a dead proxy. It takes minutes by itself, or never happens.
-pub(crate) fn deregister_hint(address: &str) -> String {
-    format!(
-        "run `openio cluster deregister oioproxy {}`, wait 10 s, and repeat the command. Kill a proxy that \
-         hangs first",
-        quoted(address)
-    )
+pub(crate) fn deregister_hint(address: &str, live: &Proxy) -> String {
+    let command = deregister_command(address, live);
+    format!("run `{command}`, wait 10 s, and repeat the command. Kill a proxy that hangs first")
+}
+
+/// By default, `openio` uses the proxy of its own machine, which can be the dead one.
+fn deregister_command(address: &str, live: &Proxy) -> String {
+    let through = quoted_option("--oio-proxyd-url", &live.to_string());
+    format!("openio cluster deregister oioproxy {} {through}", quoted(address))
 }
 
 /// A note for each proxy that has missed the last flush of a run.
@@ -135,7 +138,10 @@ pub(crate) fn unflushed_notes(namespace: &Namespace, report: &RunReport) -> Vec<
 }
 
 /// The warning about proxies that a run has left out, since the conscience lists them as down.
-pub(crate) fn down_proxies_note(addresses: &BTreeSet<String>) -> Option<Note> {
+pub(crate) fn down_proxies_note(
+    namespace: &Namespace,
+    addresses: &BTreeSet<String>,
+) -> Option<Note> {
     let first = addresses.first()?;
     let subject = agree(
         addresses.len(),
@@ -144,7 +150,7 @@ pub(crate) fn down_proxies_note(addresses: &BTreeSet<String>) -> Option<Note> {
     );
     let text = format!("{subject} not flushed: {}", first_names(addresses));
     let gone =
-        format!("if it is gone for good: `openio cluster deregister oioproxy {}`", quoted(first));
+        format!("if it is gone for good: `{}`", deregister_command(first, &namespace.proxies[0]));
     let note = Note::new("down_proxies", text)
         .because("a proxy still serves clients if only its conscience agent has stopped")
         .hint("if such a proxy runs, restart it now. Until then, its clients get errors for what has moved");

@@ -41,7 +41,11 @@ fn the_first_hint_for_a_dead_proxy_works() {
     let error = complaint(&mut lab.meta0(&command), 2);
 
     let hint = error.lines().find(|line| line.contains("hint")).unwrap();
-    assert!(hint.contains(&format!("`openio cluster deregister oioproxy {second}`")), "{error}");
+    let through = format!("--oio-proxyd-url http://{first}");
+    assert!(
+        hint.contains(&format!("`openio cluster deregister oioproxy {second} {through}`")),
+        "{error}"
+    );
     lab.server.namespace().listed_proxies.pop();
     assert!(!lab.meta0(&command).assert().code(0).to_string().contains(&second));
 }

@@ -323,7 +323,7 @@ impl<'a> Tally<'a> {
             .notes(self.groups.renamed_notes())
             .notes(self.groups.earlier_notes())
             .notes(self.groups.restarted_note())
-            .notes(down_proxies_note(&self.groups.down_proxies))
+            .notes(down_proxies_note(self.namespace, &self.groups.down_proxies))
             .notes(self.groups.old_copy_notes())
             .notes(self.advice);
         report.earlier_notes = self.risks;

@@ -142,14 +142,14 @@ impl Reporter<'_> {
     fn proxy_refusal(&self, place: usize, message: &str) -> Failure {
         let Namespace { name, proxies, .. } = self.namespace;
         let mut hints = vec![format!("check that this is a proxy of the namespace {name}")];
-        if proxies.len() > 1 {
+        if let Some(other) = proxies.iter().find(|proxy| **proxy != proxies[place]) {
             let omit = "to go on without it, name only the others with --proxy. Restart the \
                         omitted proxy before clients use it again. Until then, the services that use \
                         it can't receive bases";
             hints.push(omit.to_owned());
             hints.push(format!(
                 "if it is dead, and the conscience lists it, also {}",
-                deregister_hint("IP:PORT")
+                deregister_hint("IP:PORT", other)
             ));
         }
         nothing_changed(format!("{}: {message}", proxies[place])).hints(hints)
@@ -335,7 +335,7 @@ impl Reporter<'_> {
         let mut result = Report::new(COMMAND, verdict, head)
             .notes(problems)
             .notes(under_replicated_note(report))
-            .notes(down_proxies_note(&report.down_proxies))
+            .notes(down_proxies_note(self.namespace, &report.down_proxies))
             .notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
