@@ -1,6 +1,9 @@
 //! What the log of an election tells about the file of a service.
 //!
-//! The log has the last 32 events, the latest first, each as `TIME:OLD_STATE:EVENT:NEW_STATE`.
+//! The log has the last events, the latest first, each as `TIME:OLD_STATE:EVENT:NEW_STATE`.
+
+/// The number of events that a log has room for.
+const LENGTH: usize = 32;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct History {
@@ -15,8 +18,14 @@ pub(crate) struct History {
     /// The service has run since this time on its own clock, and has lost no session with `ZooKeeper` as
     /// a master. The log of a slave doesn't show such a loss.
     pub(crate) unbroken_since: u64,
-    /// The time at which it first became a slave or the master, in the unbroken part of the log.
+    /// Whether the log is full, so that the service may have run since an earlier time.
+    pub(crate) is_truncated: bool,
+    /// The number of its nodes in the unbroken part of the log. `None` if the log is full.
+    pub(crate) joins: Option<u32>,
+    /// The time at which its election first had a result, in the unbroken part of the log.
     pub(crate) settled_at: Option<u64>,
+    /// The same, since its latest node.
+    pub(crate) resettled_at: Option<u64>,
     /// The time of its latest successful fetch, in the unbroken part of the log.
     pub(crate) fetched_at: Option<u64>,
     /// The time of the latest event.
@@ -55,6 +64,15 @@ impl<'a> Transition<'a> {
         let new_state = parts.next()?;
         Some(Self { time, old_state, event, new_state })
     }
+
+    /// Whether the service has created a node in `ZooKeeper`.
+    fn is_join(&self) -> bool {
+        self.event == "CREATE_OK"
+    }
+
+    fn time_of_result(&self) -> Option<u64> {
+        self.time.filter(|_| matches!(self.new_state, "SLAVE" | "MASTER" | "FAILED"))
+    }
 }
 
 impl History {
@@ -65,7 +83,8 @@ impl History {
         let transitions: Vec<_> = log.iter().filter_map(|entry| Transition::parse(entry)).collect();
         // A restart empties the log. So any entry shows that its service has run ever since.
         let unbroken = || transitions.iter().take_while(|entry| entry.event != "DISCONNECTED");
-        let roles = unbroken().filter(|entry| matches!(entry.new_state, "SLAVE" | "MASTER"));
+        let is_truncated = unbroken().count() >= LENGTH;
+        let since_latest_node = unbroken().take_while(|entry| !entry.is_join());
         let mut fetches = unbroken().filter(|entry| entry.event == "SYNC_OK");
         let mut states = transitions.iter().map(|entry| entry.new_state);
         Self {
@@ -75,9 +94,27 @@ impl History {
             has_won_at_once: states.find(|state| matches!(*state, "CREATING" | "ASKING" | "SLAVE"))
                 == Some("CREATING"),
             unbroken_since: unbroken().filter_map(|entry| entry.time).last().unwrap_or(u64::MAX),
-            settled_at: roles.filter_map(|entry| entry.time).last(),
+            is_truncated,
+            joins: (!is_truncated)
+                .then(|| unbroken().map(|entry| u32::from(entry.is_join())).sum()),
+            settled_at: unbroken().filter_map(Transition::time_of_result).last(),
+            resettled_at: since_latest_node.filter_map(Transition::time_of_result).last(),
             fetched_at: fetches.find_map(|entry| entry.time),
             latest: transitions.first().and_then(|transition| transition.time).unwrap_or(0),
+        }
+    }
+
+    /// Adds what has left a full log since an earlier reading. That reading has to overlap with this one.
+    pub(crate) fn continuing(self, earlier: &Self) -> Self {
+        if !self.is_truncated || self.unbroken_since > earlier.latest {
+            return self;
+        }
+        Self {
+            unbroken_since: earlier.unbroken_since,
+            is_truncated: earlier.is_truncated,
+            settled_at: earlier.settled_at.or(self.settled_at),
+            fetched_at: self.fetched_at.or(earlier.fetched_at),
+            ..self
         }
     }
 }
@@ -125,6 +162,20 @@ mod tests {
             let log: Vec<_> = log.iter().map(ToString::to_string).collect();
             let history = History::read(&log);
             assert_eq!((history.fetch, history.has_resigned), (fetch, has_resigned), "{log:?}");
+        }
+    }
+
+    #[test]
+    fn a_full_log_keeps_the_beginning_of_a_reading_that_overlaps() {
+        let read = |times: std::ops::Range<u64>| {
+            let log = times.rev().map(|time| format!("{time}:SLAVE:LEFT_MASTER:LISTING"));
+            History::read(&Vec::from_iter(log))
+        };
+        let full = read(20..52);
+        for (earlier, since, is_truncated) in [(read(1..21), 1, false), (read(1..20), 20, true)] {
+            let history = full.continuing(&earlier);
+            assert_eq!((history.unbroken_since, history.is_truncated), (since, is_truncated));
+            assert_eq!(history.joins, None);
         }
     }
 

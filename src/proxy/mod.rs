@@ -36,11 +36,12 @@ pub(crate) use route::percent_encode;
 /// The property in which each copy of a base stores the services of the base.
 pub(crate) const PEERS_KEY: &str = "sys.peers";
 
-/// The property of a base that names services whose old copies may have data that the base lacks.
+/// The property of a base that names services whose old copies may have data that the base lacks. A name
+/// can have `=REASON` after it.
 pub(crate) const KEPT_KEY: &str = "sys.meta0.kept";
 
-/// The property of a base that names the receiver of its latest copy. After a comma, it can have
-/// `SERVICE=TIME` for each steady peer: the latest entry of its election log before that copy.
+/// The property of a base that names the receiver of its latest copy. After a comma, it can have what a later run
+/// has to know of the election.
 pub(crate) const RECEIVER_KEY: &str = "sys.meta0.copy";
 
 /// The property of a container that has the time of its creation.

@@ -129,6 +129,9 @@ impl RunOptions {
     /// files of an audit that are as many as a quorum, the files that [`Self::repaired`] keeps, those that
     /// OpenIO up to version 7 doesn't show, and
     /// [newer copies](crate::run::RunReport::newer_copies). With this option, no old copy is read.
+    ///
+    /// Before a copy goes that was [kept after restarts](crate::run::RunReport::kept_after_restarts), all slaves of
+    /// its database fetch the file of the master. So first give the master what only other files have.
     #[must_use]
     pub fn remove_kept(self, remove_kept: bool) -> Self {
         Self { remove_kept, ..self }

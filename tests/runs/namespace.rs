@@ -8,6 +8,7 @@
 //! | this one | services that stop and start, the passing of time, and what tests can inspect |
 //! | `database` | the copies of a base |
 //! | `election` | how the peers of a base find their master |
+//! | `expiry` | the end of idle elections, and of their logs |
 //! | `replication` | writes and copies |
 //! | `damage` | damaged files, and the checks and queries that rename them |
 //! | `meta0s` | the three meta0 services, of which one can be stale |
@@ -40,6 +41,7 @@ mod defects;
 mod deletion;
 mod directory;
 mod election;
+mod expiry;
 mod freeze;
 mod history;
 mod message;
@@ -64,6 +66,7 @@ pub(crate) use self::damage::Damage;
 pub(crate) use self::database::File;
 pub(crate) use self::defects::{Absence, FOREVER};
 pub(crate) use self::deletion::{Deletion, Sequel};
+pub(crate) use self::expiry::{ELECTION_LIFE, LOG_LIFE};
 pub(crate) use self::freeze::CALLER_TIMEOUT;
 pub(crate) use self::freeze::FaultAtRest;
 pub(crate) use self::history::{Destruction, Event, Fact, Flaw, Fork, ForkKind, Means};
@@ -317,6 +320,7 @@ impl Namespace {
                 self.failed_jobs.extend(result.err().map(|reply| (job.number, reply)));
             } else {
                 self.now = end;
+                self.expire_elections();
                 return;
             }
         }

@@ -4,8 +4,8 @@
 //! the election, and fetches the base as any slave that is behind. A stray file is removed as the
 //! old copy of a move is.
 //!
-//! Only a repair reads the peers that the copies store: a read opens a file, and up to OpenIO 7 it
-//! starts an election.
+//! A read opens a file, and up to OpenIO 7 it starts an election. So only a repair reads all copies. Before
+//! that, one copy of each base with a stray file shows why that file is kept.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use super::state::{Bases, Handle, State, confirm};
 use super::{link, meta0};
 use crate::cluster::Base;
 use crate::plan::course::{Peers, has_quorum};
-use crate::run::database::Fact;
+use crate::run::database::{Fact, KeptCopies};
 use crate::run::engine::{Retry, Task};
 use crate::run::job::{Directory, Files, Job, Outcome, Replicas};
 use crate::run::report::{Audit, Preview, RunError, RunProgress, RunReport, StuckBase};
@@ -53,7 +53,8 @@ impl Audit {
         self.stranded.sort_unstable();
         self.unused.sort_unstable();
         self.unseen.sort_unstable();
-        for bases in self.missing.values_mut().chain(self.stray.values_mut()) {
+        let by_service = [&mut self.missing, &mut self.stray, &mut self.kept_after_restarts];
+        for bases in by_service.into_iter().flat_map(BTreeMap::values_mut) {
             bases.sort_unstable();
         }
     }
@@ -302,6 +303,56 @@ async fn look(replicas: &Replicas<Bases>, base: Base, services: &Peers) -> Outco
     }
     let hindrance = result.as_ref().err().cloned();
     let files = result.unwrap_or_default();
-    handle.with(|state| state.own.audit.add(base, &row, &files));
+    let kept = kept_after_restarts(replicas, base, &row, &files).await;
+    handle.with(|state| {
+        state.own.audit.add(base, &row, &files);
+        for service in kept {
+            state.own.audit.kept_after_restarts.entry(service).or_default().push(base);
+        }
+    });
     Outcome { hindrance, ..Outcome::default() }
+}
+
+/// The services whose stray files the base, or meta0, names as kept after restarts.
+async fn kept_after_restarts(
+    replicas: &Replicas<Bases>,
+    base: Base,
+    row: &Peers,
+    files: &Files,
+) -> Peers {
+    let strays = &files.held - row;
+    if strays.is_empty() {
+        return strays;
+    }
+    let recorded = replicas.handle.with(|state| state.own.masterless.kept(base));
+    let mut kept = KeptCopies::read(recorded).after_restarts;
+    for peer in readable_peers(replicas, row, files).await {
+        if let Ok(copy) = replicas.properties(&peer).await {
+            kept.extend(copy.kept.after_restarts);
+            break;
+        }
+    }
+    &kept & &strays
+}
+
+/// The services of a row whose copies can be read without harm.
+async fn readable_peers(replicas: &Replicas<Bases>, row: &Peers, files: &Files) -> Peers {
+    let holders = row & &files.held;
+    // A read can make a service rename a damaged file.
+    if holders.len() < 2 {
+        return Peers::new();
+    }
+    if replicas.has_local_reads() {
+        return holders;
+    }
+    // A read would start the election, in which the files of another history can replace these.
+    let elections = replicas.elections(&holders).await.unwrap_or_default();
+    let members =
+        elections.into_iter().filter(|(_, election)| election.peers.as_ref() == Some(row));
+    let members: Peers = members.map(|(service, _)| service).collect();
+    if members == holders && has_quorum(row, |peer| members.contains(peer)) {
+        members
+    } else {
+        Peers::new()
+    }
 }

@@ -113,7 +113,8 @@ impl Run {
     /// the services of the mapping and `services`, which should be all others.
     ///
     /// The result is in the [`Preview`]. Until then, the run changes nothing, and sends one request
-    /// for each base and 50 services. If bases have no file, it also reads up to 32 others.
+    /// for each base and 50 services. It reads one copy of each base that has a stray file. If bases have
+    /// no file, it also reads up to 32 others.
     ///
     /// If you go on, the run makes services fetch their missing files, and removes stray files.
     /// A base is repaired only if all its services are up. A stray file is

@@ -144,7 +144,8 @@ fn copy(view: &View<'_>, lead: &Lead<'_>, next: &Peers, receiver: &String) -> De
     if let Some(step) = view.read_strays(lead, only(receiver)) {
         return Ok(step);
     }
-    let mut actions = vec![Action::Announce(facts.notice(row).text(receiver))];
+    // All services of `next` join the next election anew.
+    let mut actions = vec![Action::Announce(facts.notice(row, next.len()).text(receiver))];
     if row.len() == 1 && lead.content.peers.is_none() {
         // The peers tell this file from the one that replaces it if it fails its check.
         actions.push(Action::StorePeers(StorePeers::again(facts)?));

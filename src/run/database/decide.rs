@@ -7,8 +7,9 @@ use super::facts::{Depth, Facts, Lead, only, single};
 use super::goal::{Goal, Kind};
 use super::memory::Succession;
 use super::permit::{self, FetchFile, Link, StorePeers};
+use super::restarts::RISKY_PEERS;
 use super::situation::{Situation, kept_strangers, situation};
-use super::step::{Action, Decision, Inspection, Step};
+use super::step::{Action, Decision, Inspection, Step, Then};
 use super::view::View;
 use crate::plan::course::{Peers, has_quorum};
 use crate::proxy::Fetch;
@@ -146,18 +147,33 @@ fn inherit(view: &View<'_>, lead: &Lead<'_>, Succession { source, heir }: Succes
         return Ok(step);
     }
     if source != *lead.master {
-        // The source stays in the election, so no client can make another service overtake it.
-        let slaves = &(&facts.all_members() - &only(&source)) - &only(lead.master);
-        return Ok(Step::of(vec![Action::Leave(slaves), Action::Leave(only(lead.master))]));
+        return Ok(elect_source(view, lead, &source));
     }
     let fetch = Action::Fetch(FetchFile::check(facts, &heir)?);
     let mut actions = Vec::new();
     if lead.content.receiver.is_none() {
         // The name tells this database from a new one, if the check renames its files.
-        actions.push(Action::Announce(facts.notice(row).text(&heir)));
+        actions.push(Action::Announce(facts.notice(row, 0).text(&heir)));
     }
     actions.push(fetch);
     Ok(Step::against(behind, actions))
+}
+
+/// The source stays in the election, so no client can make another service overtake it.
+fn elect_source(view: &View<'_>, lead: &Lead<'_>, source: &str) -> Step {
+    let View { facts, row, .. } = *view;
+    let others = &facts.all_members() - &only(source);
+    let slaves = &others - &only(lead.master);
+    let mut actions = vec![Action::Leave(slaves), Action::Leave(only(lead.master))];
+    let is_calm = !facts.is_unsure() && !row.iter().any(|peer| facts.is_doubted(peer));
+    let Some(receiver) =
+        lead.content.receiver.as_ref().filter(|_| is_calm && row.len() >= RISKY_PEERS)
+    else {
+        return Step::of(actions);
+    };
+    // A later run would take the nodes of this election for a round of restarts.
+    actions.insert(0, Action::Announce(facts.notice(row, others.len()).text(receiver)));
+    Step { actions, then: Then::Elected }
 }
 
 /// Takes a row forward to the peers that the database uses.

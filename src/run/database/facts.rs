@@ -96,6 +96,8 @@ pub(in crate::run) struct Content {
     pub(in crate::run) peers: Option<Peers>,
     /// The services whose old copies may have writes that the master lacks.
     pub(in crate::run) kept: Peers,
+    /// Those of them that are kept after [restarts](super::restarts).
+    pub(in crate::run) kept_after_restarts: Peers,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
     pub(in crate::run) notice: Notice,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::trail::Trails;
 use crate::plan::course::Peers;
+use crate::proxy::History;
 use crate::run::report::{Damage, NewerTable};
 
 /// What a job knows from its own requests, and no look shows.
@@ -24,10 +25,14 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) had_fourth_peer: bool,
     /// What the election log of each peer has shown.
     pub(in crate::run) trails: Trails,
+    /// The logs of the looks that have found no master.
+    pub(in crate::run) masterless_logs: BTreeMap<String, History>,
     /// Whether it has put a dropped witness back into the row.
     pub(in crate::run) has_linked_witness: bool,
     /// The peers that it has told to fetch since its latest link.
     pub(in crate::run) heirs: Peers,
+    /// For each peer that has accepted such a request: the master at that time.
+    pub(in crate::run) sources: BTreeMap<String, String>,
     /// The services that were seen to have fetched a file.
     pub(in crate::run) fetchers: Peers,
     /// The peers that have renamed their files.
@@ -54,7 +59,7 @@ pub(in crate::run) struct Memory {
     pub(in crate::run) newer: BTreeMap<String, NewerTable>,
     /// The services whose stray files belong to an earlier container with this name.
     pub(in crate::run) earlier: Peers,
-    /// The dropped services whose files are kept since no remaining file is known to be right.
+    /// The dropped services whose files are kept since no master was a witness.
     pub(in crate::run) kept_after_restarts: Peers,
     /// For each service whose copy it has read: the lists of peers that the service had then, and
     /// those that were stored since. A service that goes silent returns with one of them.

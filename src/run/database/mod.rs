@@ -55,7 +55,7 @@
 //! | `Leaderless` | there is no master | elect one |
 //! | `Overtaken` | a copy is ahead of the master | elect it |
 //! | `SameVersionOtherPeers` | a slave has the version of the master, and other peers | make the master newer, or store its peers again |
-//! | `Unrefreshed` | only the last election is left, and a slave may have other data than the master | fetch |
+//! | `Unrefreshed` | a slave may have other data than the master, and the last election or the removal of a kept file is next | fetch |
 //! | `Changing` | the lists differ by one service | store peers, link, elect |
 //! | `Replaced` | one service took the place of another in one step | change to the list with both |
 //! | `FellBack` | the row is older than the peers of the master | link these peers |
@@ -71,7 +71,9 @@ mod damaged;
 mod decide;
 mod ending;
 mod facts;
+mod first_back;
 mod goal;
+mod kept;
 mod loss;
 mod memory;
 mod notice;
@@ -90,6 +92,7 @@ pub(super) use facts::{
     Content, Depth, Effect, Fact, Facts, Late, Presence, Replica, Stray, Version, only, single,
 };
 pub(super) use goal::{Goal, Kind};
+pub(super) use kept::KeptCopies;
 pub(super) use memory::{Copied, Memory, Raise, Succession};
 pub(super) use notice::Notice;
 pub(super) use situation::{earlier_effects, is_starting_empty};

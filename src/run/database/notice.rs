@@ -17,6 +17,8 @@ pub(in crate::run) struct Notice {
     pub(super) log_times: BTreeMap<String, u64>,
     /// The master that has every acknowledged write, as `MASTER#ID`.
     pub(super) witness: Option<Term>,
+    /// The highest ID in the election, with the nodes that the next requests of the job create, as `>ID`.
+    pub(super) last_id: Option<i64>,
 }
 
 impl Notice {
@@ -31,6 +33,8 @@ impl Notice {
                 && let Ok(id) = id.parse()
             {
                 notice.witness = Some(Term { master: master.to_owned(), id });
+            } else if let Some(id) = entry.strip_prefix('>') {
+                notice.last_id = id.parse().ok();
             }
         }
         notice
@@ -41,15 +45,19 @@ impl Notice {
         let mut entries = vec![receiver.to_owned()];
         entries.extend(self.log_times.iter().map(|(peer, time)| format!("{peer}={time}")));
         entries.extend(self.witness.iter().map(|Term { master, id }| format!("{master}#{id}")));
+        entries.extend(self.last_id.map(|id| format!(">{id}")));
         entries.join(",")
     }
 }
 
 #[test]
 fn each_stored_notice_is_read() {
-    for (text, times, has_witness) in
-        [("d:1", 0, false), ("d:1,a:1=7,b:1=9", 2, false), ("d:1,a:1=7,a:1#-3", 1, true)]
-    {
+    for (text, times, has_witness) in [
+        ("d:1", 0, false),
+        ("d:1,a:1=7,b:1=9", 2, false),
+        ("d:1,a:1=7,a:1#-3", 1, true),
+        ("d:1,a:1=7,a:1#3,>6", 1, true),
+    ] {
         let notice = Notice::read(text.split(',').skip(1).map(str::to_owned));
         assert_eq!(
             (notice.log_times.len(), notice.witness.is_some()),

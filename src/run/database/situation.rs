@@ -186,6 +186,13 @@ fn by_lists(facts: &Facts, goal: &Goal<'_>, row: &Peers, lead: &Lead<'_>) -> Sit
     if !facts.members(|peers| peers != row).is_empty() {
         return Situation::SlaveHasWrongPeers;
     }
+    if let Some(slave) = succession::before_release(facts, goal, lead) {
+        // The file that the operator has completed is gone, and a further check could rename the last one.
+        return match facts.memory.renamed.first().cloned() {
+            Some(service) => Situation::Blocked(Hindrance::MayBeDamaged { service }),
+            None => Situation::Unrefreshed(slave),
+        };
+    }
     match succession::pending(facts, goal) {
         Err(hindrance) => Situation::Blocked(hindrance),
         Ok(Some(succession)) => Situation::Uninherited(succession),

@@ -41,7 +41,7 @@ pub(super) fn pending(facts: &Facts, goal: &Goal<'_>) -> Result<Option<Successio
     let Some(row) = facts.row.known() else { return Ok(None) };
     let Some(lead) = facts.lead() else { return Ok(None) };
     // If any file can be the last one with a write, none is overwritten. That of the dropped service is kept.
-    if goal.kind != Kind::Move || !lead.has_only(row) || facts.is_unsure() {
+    if goal.kind != Kind::Move || !lead.has_only(row) || facts.lacks_source() {
         return Ok(None);
     }
     if !goal.is_advancing {
@@ -98,6 +98,24 @@ pub(super) fn before_last_election(
         facts.is_doubted(slave) && facts.is_current(slave) && follows && is_open
     };
     row.intersection(&lead.stored).filter(|peer| *peer != lead.master).find(is_due).cloned()
+}
+
+/// A slave that has to fetch, before the job gives up a file that an earlier run has kept after
+/// [restarts](super::restarts). The operator has completed only the file of the master.
+pub(super) fn before_release(facts: &Facts, goal: &Goal<'_>, lead: &Lead<'_>) -> Option<String> {
+    let row = facts.row.known()?;
+    let mut kept = lead.content.kept_after_restarts.difference(row);
+    let is_releasing = kept.any(|service| facts.has_file(service) && goal.gives_up_kept(service));
+    // After new restarts, nobody has compared the files.
+    if !is_releasing || facts.is_unsure() || facts.is_doubted(lead.master) {
+        return None;
+    }
+    let has_fetched = |slave: &String| {
+        let is_done = matches!(facts.history(slave).fetch, Fetch::FromMaster | Fetch::Unlogged);
+        is_done && facts.memory.sources.get(slave) == Some(lead.master)
+    };
+    let mut slaves = row.iter().filter(|peer| *peer != lead.master && facts.is_current(peer));
+    slaves.find(|slave| !has_fetched(slave)).cloned()
 }
 
 /// The fetch that checks a remaining file before `leaver` is dropped without a replacement.

@@ -22,15 +22,33 @@ pub(in crate::run) struct Trails {
     lost_witness: Option<String>,
     /// The peers whose files may hold other data than their versions say.
     doubted: Peers,
-    /// Whether a peer may be misled, and no file is known to be right.
-    pub(super) is_unsure: bool,
+    pub(super) source: Source,
+    /// The highest ID in the election before any absence, with the nodes that the job has caused since.
+    pub(super) last_id: Option<i64>,
     /// Whether the latest reading has shown an absence.
     pub(in crate::run) has_news: bool,
     /// The peers whose doubts a fetch has ended.
     pub(in crate::run) refreshed: Peers,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
+/// Whose file the doubted peers get.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) enum Source {
+    /// Any steady peer. There is a witness, or no peer can be misled.
+    #[default]
+    Steady,
+    /// A peer may be misled, and there is no witness. The next look with a master decides.
+    Undecided,
+    /// The peer that [returned first](super::first_back), and those that have fetched from it.
+    FirstBack {
+        service: String,
+        /// Whether the IDs show that there was no second round of restarts.
+        is_one_round: bool,
+    },
+    Nobody,
+}
+
+#[derive(Debug, Clone, Default)]
 struct Trail {
     /// The time of the latest entry that was read. `None` if the service has yet to join the election.
     read_to: Option<u64>,
@@ -40,10 +58,14 @@ struct Trail {
     is_seen: bool,
     /// Whether the job has made it leave since, which can end its log.
     has_left: bool,
+    /// The times at which it has returned, or may have. An unknown time is 0.
+    returned_at: Vec<u64>,
+    /// Whether the latest of these is that of a restart.
+    has_restarted: bool,
 }
 
 /// What a peer has been through since the previous reading.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Absence {
     /// Its log begins anew.
     Restart,
@@ -59,6 +81,14 @@ impl Trail {
         }
         // Without a log, no fetch could end the doubt.
         (was_silent && log.fetch != Fetch::Unlogged).then_some(Absence::Silence)
+    }
+
+    fn add_return(&mut self, absence: Absence, log: &History, last_id: Option<i64>) {
+        let shows_return = absence == Absence::Restart && !log.is_truncated;
+        self.returned_at.push(if shows_return { log.unbroken_since } else { 0 });
+        // An election that keeps failing fills a log within seconds. A slave that has only hung keeps its ID.
+        let has_new_id = last_id.is_some() && log.id > last_id;
+        self.has_restarted = shows_return || (absence == Absence::Restart && has_new_id);
     }
 }
 
@@ -79,6 +109,36 @@ impl Trails {
         self.doubted.remove(service);
     }
 
+    /// Records that a peer may have returned at some time, although it counts as steady.
+    pub(super) fn suspect_return(&mut self, service: &str, time: u64) {
+        if let Some(trail) = self.peers.get_mut(service) {
+            trail.returned_at.push(time);
+        }
+    }
+
+    /// The times at which a peer may have returned, and whether the latest is that of a restart. `log` is its
+    /// present log, which no reading has had if the peer isn't in the election.
+    pub(super) fn returns_of(&self, service: &str, log: &History) -> (Vec<u64>, bool) {
+        let mut trail = self.peers.get(service).cloned().unwrap_or_default();
+        if let Some(absence) = trail.absence(log, trail.returns) {
+            trail.add_return(absence, log, self.last_id);
+        }
+        (trail.returned_at, trail.has_restarted)
+    }
+
+    /// Decides on a source. No log shows a hang, so all other peers have to fetch from it.
+    pub(super) fn trust(&mut self, source: Source) {
+        if let Source::FirstBack { service, .. } = &source {
+            self.doubted = self.peers.keys().filter(|peer| *peer != service).cloned().collect();
+        }
+        self.source = source;
+    }
+
+    /// Whether no file may replace another.
+    pub(super) const fn lacks_source(&self) -> bool {
+        matches!(self.source, Source::Undecided | Source::Nobody)
+    }
+
     pub(in crate::run) fn is_witness(&self, service: &str) -> bool {
         self.witness.as_ref().is_some_and(|term| term.master == service)
     }
@@ -87,6 +147,7 @@ impl Trails {
     /// outlasts a leave.
     pub(in crate::run) fn expect_leave(&mut self, services: &Peers, has_lasting_logs: bool) {
         self.witness.take_if(|term| services.contains(&term.master));
+        self.last_id = with_nodes(self.last_id, services.len());
         for (service, trail) in &mut self.peers {
             trail.has_left |= !has_lasting_logs && trail.is_seen && services.contains(service);
         }
@@ -100,6 +161,7 @@ impl Trails {
         master: Option<&String>,
     ) {
         self.check_witness(logs, master);
+        self.check_first_back(logs, returns, master);
         self.has_news = false;
         let mut fetchers = BTreeMap::new();
         for (service, log) in logs {
@@ -109,7 +171,8 @@ impl Trails {
             let Some(log) = log else { continue };
             let returns = returns.get(service).copied().unwrap_or(0);
             let absence = trail.absence(log, returns).filter(|_| !is_witness);
-            if absence.is_some() {
+            if let Some(absence) = absence {
+                trail.add_return(absence, log, self.last_id);
                 self.doubted.insert(service.clone());
                 self.has_news = true;
             }
@@ -118,27 +181,56 @@ impl Trails {
             if has_fetched && absence != Some(Absence::Silence) {
                 fetchers.insert(service, absence);
             }
-            *trail = Trail { read_to: Some(log.latest), returns, has_left: false, ..*trail };
+            (trail.read_to, trail.returns, trail.has_left) = (Some(log.latest), returns, false);
         }
 
         // A write fails only if two peers miss it.
         let lost = self.lost_witness.iter().filter(|lost| !self.doubted.contains(*lost));
         let is_disturbed = self.doubted.len() + lost.count() >= 2;
-        if let Some(master) = master {
-            self.choose_witness(master, logs, is_disturbed);
-            self.is_unsure |= is_disturbed && self.witness.is_none();
+        if let Some(master) = master.filter(|_| self.source == Source::Steady) {
+            if !is_disturbed {
+                self.choose_witness(master, logs);
+            } else if self.witness.is_none() {
+                self.source = Source::Undecided;
+            }
         }
-        let source = master.or(self.witness.as_ref().map(|term| &term.master)).cloned();
+        if self.doubted.is_empty() && master.is_some() && self.source == Source::Steady {
+            self.last_id = logs.values().flatten().filter_map(|log| log.id).max();
+        }
+        let master = master.or(self.witness.as_ref().map(|term| &term.master)).cloned();
         if is_disturbed && self.has_news {
-            // No log shows a short hang or a stalled disk, so any slave can be the misled one.
+            // No log shows a short hang or a stalled disk, so any peer but the source can be the misled one.
+            let source = match &self.source {
+                Source::FirstBack { service, .. } => Some(service),
+                _ => master.as_ref(),
+            };
             let members = self.peers.iter().filter(|(_, trail)| trail.is_seen);
-            let slaves = members.filter(|(peer, _)| source.as_ref() != Some(peer));
-            self.doubted.extend(slaves.map(|(peer, _)| peer.clone()));
+            let others = members.filter(|(peer, _)| source != Some(peer));
+            self.doubted.extend(others.map(|(peer, _)| peer.clone()));
             fetchers.retain(|_, absence| absence.is_some());
         }
-        if source.is_some_and(|source| self.is_steady(&source)) && !self.is_unsure {
+        if master.is_some_and(|master| self.is_steady(&master)) && !self.lacks_source() {
             let refreshed = fetchers.into_keys().filter(|heir| self.doubted.remove(*heir));
             self.refreshed.extend(refreshed.cloned());
+        }
+    }
+
+    /// Gives up the peer that returned first, if it has been absent again, or has fetched a doubted file.
+    fn check_first_back(&mut self, logs: &Logs, returns: &Returns, master: Option<&String>) {
+        let Source::FirstBack { service, .. } = &self.source else { return };
+        let (Some(trail), Some(log)) = (self.peers.get(service), logs.get(service)) else { return };
+        let has_steady_master = master.is_some_and(|master| self.is_steady(master));
+        let is_unchanged = match log {
+            Some(log) => {
+                let returns = returns.get(service).copied().unwrap_or(0);
+                let has_fetched = log.fetched_at > trail.read_to;
+                trail.absence(log, returns).is_none() && (!has_fetched || has_steady_master)
+            }
+            // An election that has no master yet can lack any peer.
+            None => master.is_none(),
+        };
+        if !is_unchanged {
+            self.source = Source::Nobody;
         }
     }
 
@@ -154,15 +246,16 @@ impl Trails {
         }
     }
 
-    /// Makes a steady master the witness, unless the absences may have misled it while it was a slave.
-    fn choose_witness(&mut self, master: &String, logs: &Logs, is_disturbed: bool) {
-        let Some(&Some(History { id: Some(id), has_won_at_once, .. })) = logs.get(master) else {
-            return;
-        };
-        let is_first = has_won_at_once && self.lost_witness.is_none();
-        let is_right = self.is_steady(master) && (!is_disturbed || is_first);
-        if is_right && self.witness.is_none() && !self.is_unsure {
+    /// Makes a steady master the witness. No peer can have been misled so far.
+    fn choose_witness(&mut self, master: &String, logs: &Logs) {
+        let Some(&Some(History { id: Some(id), .. })) = logs.get(master) else { return };
+        if self.is_steady(master) && self.witness.is_none() {
             (self.witness, self.lost_witness) = (Some(Term { master: master.clone(), id }), None);
         }
     }
+}
+
+/// The highest ID after some services have joined the election anew.
+pub(super) fn with_nodes(last_id: Option<i64>, services: usize) -> Option<i64> {
+    last_id?.checked_add(i64::try_from(services).ok()?)
 }

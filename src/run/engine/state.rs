@@ -59,6 +59,8 @@ pub(in crate::run) struct Services {
     /// The services that did not answer their latest request, each with the end of the wait for it.
     silent: BTreeMap<String, Duration>,
     pub(in crate::run) returns: Returns,
+    /// The services for which the election of a base has shown a second round of restarts.
+    pub(in crate::run) restarted_twice: Peers,
     /// The services that have not answered since the start.
     pub(in crate::run) dead: Peers,
     /// The silent services that would delay or fail any request that names them.

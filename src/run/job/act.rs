@@ -6,7 +6,7 @@ use crate::plan::course::Peers;
 use crate::proxy::status::{self, is_silence};
 use crate::proxy::{Answer, Cause, PeerAnswer, Request};
 use crate::run::database::permit::{CopyFile, FetchFile, Link, Permitted, RemoveFile, StorePeers};
-use crate::run::database::{Action, Copied, Logs, Memory, Raise, Succession, only};
+use crate::run::database::{Action, Copied, KeptCopies, Logs, Memory, Raise, Succession, only};
 use crate::run::engine::Retry;
 use crate::run::report::{Damage, Hindrance};
 
@@ -46,7 +46,7 @@ pub(super) async fn act(
         }
         Action::Keep(services) if memory.is_recorded(&services) => {}
         Action::Keep(services) => {
-            directory.keep(&services).await?;
+            directory.keep(&KeptCopies::entries(&services, &memory.kept_after_restarts)).await?;
             memory.kept.extend(services);
         }
         Action::ReadLogs(services) => read_logs(replicas, memory, services).await?,
@@ -221,12 +221,14 @@ async fn fetch(
     permit: FetchFile,
 ) -> Result<(), Hindrance> {
     let source = permit.source().clone();
-    memory.fetching = Some(Succession { source: source.clone(), heir: permit.heir().clone() });
+    let heir = permit.heir().clone();
+    memory.fetching = Some(Succession { source: source.clone(), heir: heir.clone() });
     memory.is_source_ending = permit.is_source_ending;
-    memory.heirs.insert(permit.heir().clone());
+    memory.heirs.insert(heir.clone());
     memory.checked = None;
     let (request, answer) = replicas.handle.change(permit.request(replicas.id)).await;
     expect_status(&request, &answer, &[status::OK])?;
+    memory.sources.insert(heir, source.clone());
     memory.checked = Some(source);
     Ok(())
 }

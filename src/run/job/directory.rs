@@ -75,10 +75,10 @@ pub(in crate::run) trait Directory: Send + Sync {
         async { Ok(()) }
     }
 
-    /// The services whose copies the directory names as kept.
+    /// The [entries](crate::run::database::KeptCopies::entries) by which the directory names kept copies.
     fn kept(&self) -> Peers;
 
-    /// Makes the directory name the copies of more services as kept.
+    /// Adds such entries.
     fn keep(&self, services: &Peers) -> impl Future<Output = Result<(), Hindrance>> + Send;
 
     /// Records that the database names its kept copies itself.

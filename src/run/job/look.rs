@@ -7,8 +7,8 @@ use super::replicas::{Election, Files, Properties, Replicas, Roles};
 use super::strays::add_strays;
 use crate::plan::course::Peers;
 use crate::run::database::{
-    Content, Depth, Fact, Facts, Inspection, Memory, Presence, Replica, Stray, Version, only,
-    single,
+    Content, Depth, Fact, Facts, Inspection, KeptCopies, Memory, Presence, Replica, Stray, Version,
+    only, single,
 };
 use crate::run::engine::checks::read_cache_setting;
 use crate::run::report::Hindrance;
@@ -204,12 +204,12 @@ async fn add_copies(
 ) -> Result<(), Hindrance> {
     let first = replicas.properties(&master).await?;
     let cached = facts.cached(&master).cloned().unwrap_or_default();
-    let mut named = &first.kept | &cached;
+    let mut named = &first.kept.services | &cached;
     named.extend(first.peers.iter().flatten().cloned());
     named.extend(first.receiver.clone());
     add_services(replicas, facts, named).await?;
     // The election can still name a dropped service whose copy is kept.
-    let dropped = &first.kept - first.peers.as_ref().unwrap_or(&cached);
+    let dropped = &first.kept.services - first.peers.as_ref().unwrap_or(&cached);
     let voters = &cached - &dropped;
     let mut slaves = facts.row.known().map_or_else(Peers::new, |row| row | &voters);
     slaves.retain(|service| *service != master && facts.has_file(service));
@@ -244,7 +244,16 @@ fn set_content(facts: &mut Facts, service: &str, read: Properties, version: Fact
     if let Some(replica) = facts.replicas.get_mut(service) {
         let writes = read.writes();
         let Properties { peers, kept, receiver, notice, is_frozen, .. } = read;
-        replica.content =
-            Fact::Known(Content { peers, kept, receiver, notice, version, writes, is_frozen });
+        let KeptCopies { services: kept, after_restarts: kept_after_restarts } = kept;
+        replica.content = Fact::Known(Content {
+            peers,
+            kept,
+            kept_after_restarts,
+            receiver,
+            notice,
+            version,
+            writes,
+            is_frozen,
+        });
     }
 }

@@ -22,7 +22,7 @@ pub(super) use self::directory::{Directory, Entry};
 pub(super) use self::replicas::{Files, Properties, Replicas};
 pub(super) use self::wait::wait_for_services;
 use self::wait::{may_pass, outwait};
-use super::database::{Copied, Kind, Memory, Raise, only};
+use super::database::{Copied, KeptCopies, Kind, Memory, Raise, only};
 use super::engine::{Handle, Retry, WaitFor, diagnose};
 use super::report::{Damage, Hindrance, NewerTable, Retention};
 use super::times::GRACE;
@@ -68,6 +68,8 @@ pub(super) struct Job<D> {
     lagging: Option<String>,
     /// The service that could not join the latest election, since its own proxy did not answer.
     without_proxy: Option<String>,
+    /// The services outside the row that could not read their files at the latest attempt.
+    unreadable: Peers,
     /// The failed request of the previous step, if that step tried to get another master.
     failed_election: Option<Hindrance>,
     outcome: Outcome,
@@ -98,7 +100,7 @@ pub(super) struct Outcome {
     pub(super) newer: BTreeMap<String, NewerTable>,
     /// The services whose old copies belong to an earlier container with this name.
     pub(super) earlier: Peers,
-    /// The services whose old copies are kept since no remaining file is known to be right.
+    /// The services whose old copies are kept since no master was a witness of restarts.
     pub(super) kept_after_restarts: Peers,
     /// The services that have renamed their files.
     pub(super) renamed: Peers,
@@ -140,8 +142,10 @@ impl<D: Directory> Job<D> {
     ) -> Self {
         let lacks_vacuum = directory.replicas().handle.with(|state| state.services.lack_vacuum);
         let is_repaired = directory.replicas().handle.with(|state| state.options.repaired);
+        let kept = KeptCopies::read(directory.kept());
         let mut memory = Memory {
-            kept: directory.kept(),
+            kept: kept.services,
+            kept_after_restarts: kept.after_restarts,
             damage: directory.damage(),
             raise: if lacks_vacuum { Raise::Impossible } else { Raise::Due },
             ..Memory::default()
@@ -165,6 +169,7 @@ impl<D: Directory> Job<D> {
             awaited: Peers::new(),
             lagging: None,
             without_proxy: None,
+            unreadable: Peers::new(),
             failed_election: None,
             outcome: Outcome::default(),
             milestones: BTreeSet::new(),
@@ -297,8 +302,9 @@ impl<D: Directory> Job<D> {
         let dropped = if has_arrived { &members - &self.row() } else { Peers::new() };
         let Replicas { handle, id } = self.directory.replicas();
         let (hindrance, restart) = diagnose(handle, *id, hindrance, &members, &dropped).await;
+        let has_failed = matches!(hindrance, Hindrance::Failed { .. });
+        self.outcome.restart = if has_failed { self.unreadable.clone() } else { restart };
         self.outcome.hindrance = Some(hindrance);
-        self.outcome.restart = restart;
     }
 
     /// Pursues the aim, and keeps the record of damage in the directory.
@@ -400,7 +406,9 @@ impl<D: Directory> Job<D> {
 
     /// A number that rises with each milestone, each finished election, and each peer that is refreshed.
     fn achievements(&self) -> usize {
-        self.milestones.len() + self.elected.len() + self.memory.trails.refreshed.len()
+        let Memory { trails, sources, .. } = &self.memory;
+        let released = if self.memory.kept_after_restarts.is_empty() { 0 } else { sources.len() };
+        self.milestones.len() + self.elected.len() + trails.refreshed.len() + released
     }
 
     fn milestone(&self) -> Milestone {

@@ -9,7 +9,7 @@ use crate::proxy::{
     Answer, CREATED_KEY, Cause, DatabaseId, History, KEPT_KEY, PEERS_KEY, PeerAnswer, RECEIVER_KEY,
     Request, names_in, version_in,
 };
-use crate::run::database::{Notice, Returns, only};
+use crate::run::database::{KeptCopies, Notice, Returns, only};
 use crate::run::engine::{Handle, hanging};
 use crate::run::report::{Hindrance, NewerTable};
 
@@ -51,8 +51,7 @@ impl Files {
 pub(in crate::run) struct Properties {
     /// `None` if the base has never had more than one replica.
     pub(in crate::run) peers: Option<Peers>,
-    /// The services whose old copies are kept.
-    pub(in crate::run) kept: Peers,
+    pub(in crate::run) kept: KeptCopies,
     /// The receiver of the latest copy.
     pub(in crate::run) receiver: Option<String>,
     pub(super) notice: Notice,
@@ -79,7 +78,7 @@ impl Properties {
         let peers = names(PEERS_KEY);
         Some(Self {
             peers: if peers.is_empty() { None } else { Some(peers) },
-            kept: names(KEPT_KEY),
+            kept: KeptCopies::read(names(KEPT_KEY)),
             receiver: entries.next(),
             notice: Notice::read(entries),
             is_frozen: system.get("sys.status").is_some_and(|status| status != "0"),

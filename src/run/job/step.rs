@@ -87,9 +87,17 @@ impl<D: Directory> Job<D> {
         let failed_election = self.failed_election.take();
         loop {
             if matches!(self.kind, Kind::Move | Kind::Repair) {
+                self.memory.complete_logs(&mut facts);
                 self.memory.watch_files(&facts)?;
                 let replicas = self.directory.replicas();
                 self.memory.watch_logs(&facts, &replicas.returns(), replicas.has_local_reads());
+                replicas.handle.with(|state| {
+                    self.memory.choose_source(
+                        &facts,
+                        replicas.id,
+                        &mut state.services.restarted_twice,
+                    );
+                });
                 self.memory.keep_dropped(&facts, self.is_advancing());
             }
             self.remember(&facts, is_joined);
@@ -169,6 +177,10 @@ impl<D: Directory> Job<D> {
             self.directory.refuse_deleted().await?;
         }
         self.memory.watch_strays(facts);
+        let is_unreadable = |service: &&String| matches!(facts.strays[*service], Stray::Unknown(_));
+        if !facts.strays.is_empty() {
+            self.unreadable = facts.strays.keys().filter(is_unreadable).cloned().collect();
+        }
         Ok(())
     }
 

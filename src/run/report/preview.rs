@@ -98,6 +98,11 @@ pub struct Audit {
     pub missing: BTreeMap<String, Vec<Base>>,
     /// For each service, the bases of which it has a file although the mapping doesn't name it.
     pub stray: BTreeMap<String, Vec<Base>>,
+    /// For each service, the bases whose stray files a run has
+    /// [kept after restarts](crate::run::RunReport::kept_after_restarts). Up to OpenIO 7, a base shows this
+    /// only while its election is running, or in a repair.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub kept_after_restarts: BTreeMap<String, Vec<Base>>,
     /// The bases with missing files, whose file was not seen on a majority of their services.
     pub endangered: Vec<Base>,
     /// The bases that have only stray files. A repair leaves them alone.
@@ -121,6 +126,7 @@ impl fmt::Debug for Audit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Audit {
             bases, missing: BriefMap(missing), stray: BriefMap(stray),
+            kept_after_restarts: BriefMap(kept_after_restarts),
             endangered: Brief(endangered), stranded: Brief(stranded), unused: Brief(unused),
             unseen: Brief(unseen), destroyed: Brief(destroyed), damaged: Brief(damaged),
         }}

@@ -68,7 +68,8 @@ pub struct RunReport {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub newer_copies: BTreeMap<String, BTreeMap<Base, NewerTable>>,
     /// For each service, the bases whose old copies it [keeps](Retention::Kept) because their master and
-    /// another peer were away during the move, ascending. Only such a copy may have an acknowledged write.
+    /// another peer were away during the move, ascending. Such a copy may be the only one with an acknowledged
+    /// write. Each later run names it again, until [`RunOptions::remove_kept`](crate::run::RunOptions::remove_kept).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub kept_after_restarts: BTreeMap<String, Vec<Base>>,
     /// For each service, the bases whose files it was seen to rename to `*.corrupted`, ascending.
@@ -149,7 +150,8 @@ pub struct StuckBase {
     /// Whether it is left in the middle of a change. Only a run of the same plan can end that.
     pub half_changed: bool,
     /// The services to start if it has no quorum, or to restart if it has no master. A service that has
-    /// hung can block the election, even after it has left the base.
+    /// hung can block the election, even after it has left the base. After a [failure](Hindrance::Failed): the services that
+    /// can't read their old files, such as the empty ones that a full disk leaves.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub restart: Vec<String>,
 }

@@ -63,7 +63,7 @@ fn play(run: &mut Run, namespace: &mut Namespace) -> Next {
 
 /// The first half of an audit, which only looks.
 #[track_caller]
-fn survey(run: &mut Run, namespace: &mut Namespace) -> Audit {
+pub(super) fn survey(run: &mut Run, namespace: &mut Namespace) -> Audit {
     let Next::Confirm(preview) = play(run, namespace) else { panic!("no preview") };
     preview.audit.unwrap()
 }

@@ -53,7 +53,7 @@ pub(super) fn kind_of(reason: &impl Serialize) -> String {
 fn named_as_kept(namespace: &Namespace, base: Base) -> Set {
     let files = namespace.row(base).iter().filter_map(|peer| namespace.file(base, peer));
     let kept = files.flat_map(|file| &file.keys).filter(|(key, _)| key == "sys.meta0.kept");
-    let names: Vec<_> = kept.flat_map(|(_, names)| names.split(',')).collect();
+    let names: Vec<_> = kept.flat_map(|(_, names)| names.split([',', '='])).collect();
     let is_named = |service: &Id| names.contains(&namespace.address(*service));
     namespace.holders(base).iter().filter(is_named).collect()
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use itertools::{Itertools, iproduct};
+use itertools::iproduct;
 use meta0::Base;
 use meta0::meta2::{Container, Maintenance, Operation};
 use meta0::run::{Retention, Run, RunOptions};
@@ -11,10 +11,10 @@ use super::draining::Runs;
 use super::examples::{mapping, options, player};
 use super::player::Player;
 use super::schedule::Incident;
-use crate::namespace::{Absence, FaultAtRest, Id, Namespace, Release, Set, Settings};
+use crate::namespace::{Absence, FaultAtRest, Namespace, Release, Set, Settings};
 use crate::{depth, figures};
 
-fn moving(release: Release, has_containers: bool) -> Player {
+pub(super) fn moving(release: Release, has_containers: bool) -> Player {
     let before = mapping(1, "");
     let settings =
         Settings { release, has_containers, has_short_links: true, ..Settings::default() };
@@ -22,7 +22,11 @@ fn moving(release: Release, has_containers: bool) -> Player {
 }
 
 /// Returns whether the run is complete.
-fn run(player: &mut Player, options: &RunOptions, incidents: &[(usize, Incident)]) -> bool {
+pub(super) fn run(
+    player: &mut Player,
+    options: &RunOptions,
+    incidents: &[(usize, Incident)],
+) -> bool {
     let outcome = if player.stage.namespace.settings.has_containers {
         let container: Container = player.stage.subjects[0].base.cid().parse().unwrap();
         let operation = Operation::Move { from: "a:1".into(), to: Some("d:1".into()) };
@@ -99,7 +103,7 @@ impl Case {
 }
 
 /// The number of peers whose files lack an acknowledged write.
-fn misled_peers(player: &Player) -> usize {
+pub(super) fn misled_peers(player: &Player) -> usize {
     let (base, namespace) = (player.stage.subjects[0].base, &player.stage.namespace);
     let files = namespace.row(base).iter().map(|service| namespace.file(base, service).unwrap());
     files.filter(|file| !(namespace.acknowledged(base) - &file.writes).is_empty()).count()
@@ -157,7 +161,7 @@ fn moments_at_four_peers() -> impl Iterator<Item = (Release, bool, usize)> {
 }
 
 /// The number of the request that stores the last peers of a move.
-fn last_store(release: Release, has_containers: bool) -> usize {
+pub(super) fn last_store(release: Release, has_containers: bool) -> usize {
     let mut calm = moving(release, has_containers);
     calm.sent = Some(Vec::new());
     assert!(run(&mut calm, &options(), &[]));
@@ -182,97 +186,9 @@ fn a_repeat_takes_the_file_of_the_master_that_has_never_left() {
     }
 }
 
-/// Each service stops in turn, and a client uses the base while it is down.
-fn restart_in_turn(namespace: &mut Namespace, base: Base, order: &[Id], is_writing: bool) {
-    for &service in order {
-        let address = namespace.address(service).to_owned();
-        namespace.stop(&address);
-        if is_writing {
-            namespace.write(0, base).ok();
-        } else {
-            namespace.read(0, base).ok();
-        }
-        namespace.start(&address);
-    }
-}
-
 /// The number of acknowledged writes that none of some services has.
-fn lacking(namespace: &Namespace, base: Base, services: Set) -> u32 {
+pub(super) fn lacking(namespace: &Namespace, base: Base, services: Set) -> u32 {
     (namespace.acknowledged(base) - &namespace.on_disks(base, services)).len()
-}
-
-/// The acknowledged writes that moves have lost.
-#[derive(Debug, Default)]
-struct Losses {
-    moves: u32,
-    /// The moves with a misled peer before the repeat.
-    misled: u32,
-    /// In no file when the repeat has ended.
-    at_the_end: u32,
-    /// For each of the 9 ways in which two peers can then restart: in no file of a peer, and in no file.
-    later_for_clients: u32,
-    later: u32,
-}
-
-/// Kills a move with four peers, restarts the services in each order, and repeats the move. With
-/// two rounds, they also restart in every `step`th order while clients only read.
-fn losses_by_rolling_restarts(release: Release, second_round: Option<usize>) -> Losses {
-    let orders = (0..4).permutations(4).collect_vec();
-    let second_orders = match second_round {
-        Some(step) => orders.iter().step_by(step).cloned().collect(),
-        None => vec![Vec::new()],
-    };
-    let store = last_store(release, false);
-    let mut losses = Losses::default();
-    for (kill, first, second) in iproduct!([store - 1, store + 1], &orders, &second_orders) {
-        let mut player = moving(release, false);
-        assert!(!run(&mut player, &options(), &[(kill, Incident::Kill)]));
-        player.pass(Duration::from_secs(100)).unwrap();
-        let (base, namespace) = (player.stage.subjects[0].base, &mut player.stage.namespace);
-        restart_in_turn(namespace, base, first, true);
-        restart_in_turn(namespace, base, second, false);
-        namespace.touch(base);
-        let lost_before = lacking(namespace, base, namespace.holders(base));
-        losses.moves += 1;
-        losses.misled += u32::from(misled_peers(&player) > 0);
-
-        assert!(run(&mut player, &options(), &[]));
-
-        let namespace = &player.stage.namespace;
-        assert_eq!(lost_before, 0, "{first:?} {second:?}");
-        losses.at_the_end += lacking(namespace, base, namespace.holders(base));
-        for (one, other) in iproduct!(1..4, 1..4) {
-            let mut later = namespace.clone();
-            for service in [one, other] {
-                restart_in_turn(&mut later, base, &[service], true);
-                later.touch(base);
-            }
-            losses.later_for_clients += lacking(&later, base, later.row(base));
-            losses.later += lacking(&later, base, later.holders(base));
-        }
-    }
-    super::tally::print(&format!("{release:?}, second round {second_round:?}: {losses:?}\n"));
-    assert!(losses.misled > 0, "{losses:?}");
-    losses
-}
-
-/// The manual has this limit: clients can lose a write, which the kept copy has.
-#[test]
-fn known_gap_a_rolling_restart_after_a_kill_leaves_a_misled_peer() {
-    for release in [Release::Master, Release::V6] {
-        let losses = losses_by_rolling_restarts(release, None);
-        assert_eq!((losses.at_the_end, losses.later), (0, 0), "{losses:?}");
-        assert!(losses.later_for_clients > 0, "{losses:?}");
-    }
-}
-
-/// The kept copy can have fetched from a misled master too, so later restarts can still lose a write.
-#[test]
-fn a_repeat_after_two_rolling_restarts_destroys_no_last_file_of_a_write() {
-    for release in [Release::Master, Release::V6] {
-        let losses = losses_by_rolling_restarts(release, Some(depth::pick(11, 1)));
-        assert_eq!(losses.at_the_end, 0, "{losses:?}");
-    }
 }
 
 #[test]
@@ -316,7 +232,7 @@ fn a_report_asks_for_a_repeat_if_a_file_is_kept_while_a_peer_is_down() {
         (report.old_copies[0].reason, report.kept_after_restarts.len())
     });
 
-    assert_eq!(reasons, [(Retention::PeerDown, 1), (Retention::Kept, 0)]);
+    assert_eq!(reasons, [(Retention::PeerDown, 1), (Retention::Kept, 1)]);
 }
 
 /// The manual has this limit. No request shows the fault, so the move neither cures nor spreads it.
@@ -346,6 +262,21 @@ fn no_peer_that_stays_fetches_without_a_restart_even_after_a_kill() {
             player.sent.iter().flatten().filter(|[_, path, _]| path.contains("admin/sync"));
         assert!(fetches.all(|[_, path, _]| path.contains("service_id=d")), "{release:?} {request}");
     }
+}
+
+#[test]
+fn a_receiver_with_the_empty_file_of_a_full_disk_is_named_for_a_restart() {
+    let mut player = moving(Release::Master, false);
+    let defects = &mut player.stage.namespace.defects;
+    (defects.full, defects.leaving_empty_files) = (Set::of(3), Set::of(3));
+    assert!(!run(&mut player, &options(), &[]));
+    player.stage.namespace.defects.full = Set::EMPTY;
+
+    let report = player.play(&options(), &[]).unwrap().unwrap().unwrap();
+
+    assert_eq!(report.stuck[0].restart, ["d:1"], "{report}");
+    player.stage.namespace.restart(3);
+    assert!(run(&mut player, &options(), &[]));
 }
 
 /// The manual has this limit and its remedy.

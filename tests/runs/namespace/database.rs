@@ -68,6 +68,9 @@ pub(super) struct Member {
     pub(super) exists: bool,
     /// The sequence number of its latest node in `ZooKeeper`.
     pub(super) id: u64,
+    /// The time of its latest node, and the number of nodes that its log shows.
+    pub(super) joined_at: u64,
+    pub(super) joins: usize,
     /// Whether it has lost its session as a slave, and so goes on showing that number.
     pub(super) keeps_id: bool,
     /// The cached peers with which it goes on after a hang that has not ended its session.
@@ -80,6 +83,12 @@ pub(super) struct Member {
     pub(super) settled_at: Option<u64>,
     /// The time at which it last became a slave since then.
     pub(super) followed_at: Option<u64>,
+    /// The times at which it first and last became the master since then.
+    pub(super) won_at: Option<[u64; 2]>,
+    /// Whether it has opened its file without the tables, and so shows no versions.
+    pub(super) is_unreadable: bool,
+    /// The time at which failing attempts have filled its log.
+    pub(super) filled_at: Option<u64>,
     /// The cached peers, with the service itself. Empty unless it is in the queue.
     pub(super) peers: Set,
     /// Whether it has compared its version with that of the first in the queue.
@@ -156,6 +165,10 @@ pub(super) struct Database {
     replicas: Vec<Replica>,
     /// The members of the election, oldest first. The first one is the candidate.
     pub(super) queue: Vec<Id>,
+    /// The sequence number of the latest node in the folder of the election.
+    pub(super) last_id: u64,
+    /// The time of the latest request that needed the election.
+    pub(super) used_at: Duration,
     /// The candidate, once it has won.
     pub(super) master: Option<Id>,
     pub(super) acknowledged: Writes,
@@ -177,6 +190,8 @@ impl Database {
             remembered: [[Remembered { flushes: 0, peers: row }; 2]; PROXIES],
             replicas: Vec::new(),
             queue: Vec::new(),
+            last_id: 0,
+            used_at: Duration::ZERO,
             master: None,
             acknowledged: Writes::NONE,
             attempts: 0,
@@ -208,6 +223,10 @@ impl Database {
 
     pub(super) fn member(&mut self, service: Id) -> &mut Member {
         &mut self.replica(service).member
+    }
+
+    pub(super) fn members_mut(&mut self) -> impl Iterator<Item = &mut Member> {
+        self.replicas.iter_mut().map(|replica| &mut replica.member)
     }
 
     pub(super) fn cached_peers(&self, service: Id) -> Set {
@@ -276,7 +295,7 @@ impl Database {
         }
         if place == 0 {
             self.master = None;
-            self.replicas.iter_mut().for_each(|replica| replica.member.is_slave = false);
+            self.members_mut().for_each(|member| member.is_slave = false);
         }
         true
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Namespace;
 use super::damage::Check;
-use super::database::Orphan;
+use super::database::{File, Orphan};
 use super::message::{Reply, Request};
 use super::set::{Id, Set};
 use super::settings::Release;
@@ -37,6 +37,8 @@ pub(crate) enum Absence {
 pub(crate) struct Defects {
     /// The services whose volumes have no room for a file.
     pub(crate) full: Set,
+    /// Those of them on which a failed copy leaves an empty file, which they can read only after a restart.
+    pub(crate) leaving_empty_files: Set,
     /// A proxy that serves clients, and gets no flush.
     pub(crate) unflushed: Option<usize>,
     /// A service that gets no request to leave an election, and the time at which this ends.
@@ -148,6 +150,18 @@ impl Namespace {
         true
     }
 
+    /// A client waits for an election that keeps failing. The attempts fill the logs of these services, and use
+    /// up IDs.
+    pub(crate) fn fill_logs(&mut self, base: Base, services: Set) {
+        for service in services.iter() {
+            let time = self.next_log_time();
+            let database = &mut self.databases[base.index()];
+            database.member(service).filled_at = Some(time);
+            database.last_id += 100;
+            database.dequeue(service);
+        }
+    }
+
     /// Whether a frozen service answers a request all the same.
     pub(super) fn needs_no_disk(&self, service: Id, request: Request<'_>) -> bool {
         self.defects.hung.has(service)
@@ -176,6 +190,12 @@ impl Namespace {
         // The receiver opens its old file, to write the copy into it.
         if self.fails(base, to, Check::Opening) {
             return Some(Reply::error(503, 511, "invalid database file: (26)"));
+        }
+        if (self.defects.full & self.defects.leaving_empty_files).has(to) {
+            let replica = self.databases[base].replica(to);
+            replica.member.is_unreadable |= replica.file.is_none();
+            replica.file.get_or_insert(File::EMPTY);
+            return Some(Reply::error(500, 500, "backup error: (13) SQLITE_FULL"));
         }
         self.defects.full.has(to).then(|| Reply::error(500, 500, "Handler error"))
     }

@@ -10,6 +10,8 @@
 
 use std::time::Duration;
 
+use meta0::Base;
+
 use super::Namespace;
 use super::damage::Check;
 use super::database::Fetch;
@@ -18,6 +20,9 @@ use super::settings::Release;
 
 /// The number of candidates after which an election counts as undecided for now.
 const ROUNDS: usize = 20;
+
+/// Many containers share a folder in `ZooKeeper`, and so the counter of its nodes.
+const SHARED_COUNTER_STEP: u64 = 5;
 
 /// What a service says about its part in an election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +64,11 @@ impl Namespace {
         role
     }
 
+    /// A request reaches only this service.
+    pub(crate) fn summon(&mut self, base: Base, service: Id) {
+        self.role(base.index(), service);
+    }
+
     /// An election fails behind an orphan node, and the next request starts it again. If the service
     /// of that node is a peer and has returned, it is invited then, and deletes its node.
     fn invite_blocking_peer(&mut self, base: usize, service: Id) {
@@ -81,6 +91,7 @@ impl Namespace {
         if !self.settings.has_replication {
             return Some(Set::of(service));
         }
+        self.databases[base].used_at = self.now;
         self.fails(base, service, Check::Opening);
         let member = self.databases[base].member(service);
         if !member.peers.is_empty() {
@@ -102,10 +113,13 @@ impl Namespace {
         if peers.len() == 1 {
             return Some(peers);
         }
+        database.last_id += if self.settings.has_containers { SHARED_COUNTER_STEP } else { 1 };
+        let id = database.last_id;
         let member = database.member(service);
         member.peers = peers;
         if !std::mem::take(&mut member.keeps_id) {
-            member.id = time;
+            (member.id, member.joined_at) = (id, time);
+            member.joins += 1;
         }
         let place = database.queue.len();
         database.queue.push(service);
@@ -147,6 +161,7 @@ impl Namespace {
             let time = self.next_log_time();
             let member = self.databases[base].member(service);
             (member.created_at, member.settled_at, member.followed_at) = (time, None, None);
+            (member.won_at, member.joins) = (None, 0);
         }
         let database = &mut self.databases[base];
         let member = database.member(service);
@@ -199,7 +214,10 @@ impl Namespace {
         }
         if voters.is_majority_of(peers) {
             self.databases[base].master = Some(candidate);
-            self.databases[base].member(candidate).awaited_until = Duration::ZERO;
+            let time = self.next_log_time();
+            let member = self.databases[base].member(candidate);
+            member.awaited_until = Duration::ZERO;
+            member.won_at = Some([member.won_at.map_or(time, |[first, _]| first), time]);
             self.record_preference(base, candidate, None);
             return true;
         }

@@ -20,7 +20,8 @@ impl Namespace {
             self.settings.release == Release::Master && about.request.parameter("local").is_some();
         let mut reply = self.ask_first(about, |namespace, service| {
             namespace.fails(about.base, service, Check::Opening);
-            if namespace.defects.unreadable.has(service) {
+            let is_empty = namespace.databases[about.base].member(service).is_unreadable;
+            if is_empty || namespace.defects.unreadable.has(service) {
                 return Said::status(500, "");
             }
             if is_local {

@@ -18,6 +18,9 @@ use super::settings::Release;
 
 const IO_ERRORS: &str = "IO errors reported: (30) Read-only file system";
 
+/// The number of events that the log of an election has room for.
+const LOG_LENGTH: usize = 32;
+
 /// A request about one base.
 pub(super) struct About<'a> {
     pub(super) request: Request<'a>,
@@ -424,10 +427,16 @@ impl Namespace {
             self.write_list(&mut text, member.peers - Set::of(service));
         }
         let mut log = vec![(0, "NONE:NONE:CREATING")];
+        let wins = member.won_at.into_iter().flatten().dedup();
+        log.extend(wins.map(|time| (time, "CHECKING_SLAVES:GETVERS_OK:MASTER")));
         if member.has_resigned && state != "MASTER" {
-            log.push((0, "MASTER:LEAVE_REQ:LEAVING"));
+            log.push((member.won_at.map_or(0, |[_, last]| last), "MASTER:LEAVE_REQ:LEAVING"));
         }
-        log.extend((!member.peers.is_empty()).then_some((member.id, "NONE:NONE:CREATING")));
+        log.extend((!member.peers.is_empty()).then_some((member.joined_at, "NONE:NONE:CREATING")));
+        for join in 1..=member.joins {
+            let time = if join == member.joins { member.joined_at } else { 0 };
+            log.push((time, "CREATING:CREATE_OK:WATCHING"));
+        }
         let slave_times = member.settled_at.into_iter().chain(member.followed_at);
         log.extend(slave_times.map(|time| (time, "CHECKING_MASTER:GETVERS_OK:SLAVE")));
         if let Some(fetch) = member.fetch.filter(|fetch| fetch.at >= member.created_at) {
@@ -442,6 +451,9 @@ impl Namespace {
         if let Some(time) = member.disconnected_at {
             log.extend([(time, "MASTER:DISCONNECTED:NONE"), (time, "NONE:NONE:CREATING")]);
         }
+        if let Some(time) = member.filled_at {
+            log.extend([(time, "ASKING:MASTER_BAD:LEAVING_FAILING"); LOG_LENGTH]);
+        }
         log.sort_by_key(|(time, _)| *time);
         for (time, _) in &mut log {
             *time = member.created_at.max(*time);
@@ -450,6 +462,7 @@ impl Namespace {
         let entries = log
             .iter()
             .rev()
+            .take(LOG_LENGTH)
             .format_with(",", |(time, event), f| f(&format_args!("\"{time}:{event}\"")));
         write!(text, r#","log":[{entries}]}}"#).unwrap();
         Said::done(text)

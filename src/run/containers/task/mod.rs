@@ -119,8 +119,8 @@ async fn explain(
     let dropped = &members - &row;
     let (cause, mut restart) =
         diagnose(subject.handle, subject.database(), reason.clone(), &members, &dropped).await;
-    if cause == Hindrance::NoMaster {
-        // A receiver that was taken back is not in the row, but can have left an orphan node.
+    if matches!(cause, Hindrance::NoMaster | Hindrance::Failed { .. }) {
+        // A receiver that was taken back is not in the row, but can have left an orphan node or an empty file.
         restart.extend(subject.suspects.iter().cloned());
     }
     *reason = cause;

@@ -65,7 +65,7 @@ async fn repair(subject: &mut Subject<'_>, row: &Peers, files: &Files) -> Attemp
     }
     subject.admit(row, files).await?;
     if !subject.is_dry() {
-        let Some(result) = Job::repair(subject.directory(), Peers::new()).await else {
+        let Some(result) = Box::pin(Job::repair(subject.directory(), Peers::new())).await else {
             return Ok(None);
         };
         subject.old_copies.extend(result.old_copies);

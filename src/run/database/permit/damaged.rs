@@ -124,7 +124,7 @@ impl StorePeers {
             former_peers.retain(|peer| !facts.lacks_file(peer) && !is_current_peer(peer));
             kept.extend(former_peers);
         }
-        Ok(Self::new(&lead, row, kept))
+        Ok(Self::new(facts, &lead, row, &kept))
     }
 
     /// Stores the old services in the copies of a database that started empty. With these peers, the
@@ -132,7 +132,7 @@ impl StorePeers {
     pub(in crate::run::database) fn back_to_data(facts: &Facts, goal: &Goal<'_>) -> Check<Self> {
         let lead = lead(facts)?;
         check_old_data(facts, goal)?;
-        Ok(Self::new(&lead, goal.course.last(), lead.content.kept.clone()))
+        Ok(Self::new(facts, &lead, goal.course.last(), &lead.content.kept))
     }
 }
 

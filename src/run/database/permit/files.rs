@@ -33,6 +33,9 @@ impl CopyFile {
         if overwrites && !goal.gives_up_kept(receiver) {
             check_old_file(facts, goal, receiver, &senders)?;
         }
+        if overwrites && let Some(lead) = facts.lead() {
+            check_released(facts, goal, &lead)?;
+        }
         // The check of a copy renames a damaged file, and no other check is harmless. A write can meet
         // the damage too. A local copy that fails leaves the database locked until its service restarts.
         require(row.len() > 1 || goal.restore, Hindrance::OnlyFile { service: sender.clone() })?;
@@ -81,6 +84,14 @@ fn check_old_file(
         Hindrance::Kept { service: receiver.clone() },
     )?;
     check_not_newer(facts, goal, receiver)
+}
+
+/// Fails while a slave may lack what the operator has taken from a kept file.
+fn check_released(facts: &Facts, goal: &Goal<'_>, lead: &Lead<'_>) -> Check<()> {
+    match succession::before_release(facts, goal, lead) {
+        Some(service) => Err(Hindrance::Behind { service }),
+        None => Ok(()),
+    }
 }
 
 /// Whether the file of a service outside the row has to be read before a request destroys it.
@@ -160,7 +171,7 @@ impl FetchFile {
         require(facts.is_current(heir), Hindrance::Behind { service: heir.clone() })?;
         let source = lead.master.clone();
         require(
-            !facts.is_doubted(&source) && !facts.is_unsure(),
+            !facts.is_doubted(&source) && !facts.lacks_source(),
             Hindrance::Behind { service: source.clone() },
         )?;
         check_twin(facts, &source)?;
@@ -200,6 +211,7 @@ impl RemoveFile {
             Hindrance::Kept { service: service.clone() },
         )?;
         check_not_newer(facts, goal, service)?;
+        check_released(facts, goal, &lead)?;
         require(
             !goal.fears_caches || facts.caches.get(service) == Some(&false),
             Hindrance::ResolverCache { service: service.clone() },

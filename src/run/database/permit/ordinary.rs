@@ -4,6 +4,7 @@ use super::request::{Link, StorePeers};
 use crate::plan::course::{Peers, has_quorum};
 use crate::run::database::facts::{Effect, Facts, Lead, is_adjacent};
 use crate::run::database::goal::Goal;
+use crate::run::database::kept::KeptCopies;
 use crate::run::database::memory::Raise;
 use crate::run::database::notice::Notice;
 use crate::run::database::restarts::RISKY_PEERS;
@@ -37,7 +38,7 @@ impl StorePeers {
             // The old election lasts through the link, so a later run has to know its master.
             Some(receiver) if lead.stored.len() >= RISKY_PEERS => {
                 let witness = facts.memory.trails.witness.clone();
-                Some(Notice { witness, ..facts.notice(&lead.stored) }.text(receiver))
+                Some(Notice { witness, ..facts.notice(&lead.stored, 0) }.text(receiver))
             }
             // The receiver has inherited, and the file of the dropped service shows a later run the change.
             // After a rename, only the name tells the database from a new one.
@@ -46,13 +47,13 @@ impl StorePeers {
             }
             _ => None,
         };
-        Ok(Self { receiver, ..Self::new(&lead, next, kept) })
+        Ok(Self { receiver, ..Self::new(facts, &lead, next, &kept) })
     }
 
     /// Stores the peers that the master has stored already.
     pub(in crate::run::database) fn again(facts: &Facts) -> Check<Self> {
         let lead = lead(facts)?;
-        Ok(Self::new(&lead, &lead.stored, facts.kept(lead.content)))
+        Ok(Self::new(facts, &lead, &lead.stored, &facts.kept(lead.content)))
     }
 
     /// The same peers in another order. Storing them is a write that reaches the slaves.
@@ -61,10 +62,16 @@ impl StorePeers {
         self
     }
 
-    pub(super) fn new(lead: &Lead<'_>, peers: &Peers, kept: Peers) -> Self {
+    pub(super) fn new(facts: &Facts, lead: &Lead<'_>, peers: &Peers, kept: &Peers) -> Self {
+        let mut after_restarts =
+            &lead.content.kept_after_restarts | &facts.memory.kept_after_restarts;
+        if facts.is_unsure() {
+            after_restarts.extend(&lead.stored - peers);
+        }
+        let entries = KeptCopies::entries(kept, &after_restarts);
         Self {
             peers: peers.iter().cloned().collect(),
-            kept: if kept == lead.content.kept { None } else { Some(kept) },
+            kept: if *kept == lead.content.kept { None } else { Some(entries) },
             changes_peers: *peers != lead.stored,
             receiver: None,
         }

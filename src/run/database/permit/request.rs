@@ -10,7 +10,7 @@ use crate::run::database::facts::Effect;
 #[derive(Debug)]
 pub(in crate::run) struct StorePeers {
     pub(super) peers: Vec<String>,
-    /// `None` if they stay as they are.
+    /// The entries that name them. `None` if they stay as they are.
     pub(super) kept: Option<Peers>,
     pub(super) changes_peers: bool,
     /// The text that replaces the name of the receiver, if any does. An empty one deletes it.

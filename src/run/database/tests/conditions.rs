@@ -225,6 +225,7 @@ impl World<'_> {
             && !(is_single(self.row) && self.also.permissions.lacks_restore)
             && (!has_master || is_single(self.row) || senders & !from != 0)
             && (self.empty() & to != 0 || !is_kept || self.is_given_up(to))
+            && (self.empty() & to != 0 || !has_master || !self.needs_fetches(to))
     }
 
     pub(super) fn may_fetch(&self, heir: Set) -> bool {
@@ -280,6 +281,15 @@ impl World<'_> {
             && self.lists_of_master() == Some([self.row; 2])
             && self.row & !self.current() == 0
             && ((self.kept() | self.maybe_newer()) & service == 0 || self.is_given_up(service))
+            && !self.needs_fetches(service)
+    }
+
+    /// Whether a file is kept after restarts, and a slave has yet to fetch. In these worlds, none has fetched.
+    fn needs_fetches(&self, service: Set) -> bool {
+        let master = self.master.map_or(0, |master| 1 << master.service);
+        let is_kept =
+            self.also.are_kept_after_restarts && self.kept() & self.holders() & service != 0;
+        is_kept && self.row & self.current() & !master != 0
     }
 
     fn is_given_up(&self, service: Set) -> bool {

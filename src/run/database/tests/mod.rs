@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use self::world::{SERVICES, World, for_each_world, name, peers, set};
 use super::permit::{CopyFile, FetchFile, Link, RemoveFile, StorePeers};
 use super::situation::situation;
-use super::{Action, decide};
+use super::{Action, KeptCopies, decide};
 use crate::cluster::Digits;
 use crate::proxy::{DatabaseId, Request};
 use crate::util::depth;
@@ -41,7 +41,8 @@ fn judge(world: &World<'_>, action: Action) -> Option<&'static str> {
     let request = request.into_parts().0;
     let holds = match &request {
         Request::SetPeers { peers, kept, .. } => {
-            world.may_store(set(peers), kept.as_ref().map_or(world.also.kept[0], set))
+            let named = |entries: &Vec<_>| set(KeptCopies::read(entries.clone()).services);
+            world.may_store(set(peers), kept.as_ref().map_or(world.also.kept[0], named))
         }
         Request::SetFinalPeers { peers, .. } => world.may_store(set(peers), world.also.kept[0]),
         Request::Copy { from, to, .. } => world.may_copy(set([from]), set([to])),

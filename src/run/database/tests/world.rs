@@ -69,6 +69,8 @@ pub(super) struct Circumstances {
     pub(super) late: Option<Pending>,
     /// The kept copies that the database names, and those that only the job knows.
     pub(super) kept: [Set; 2],
+    /// Whether those that the database names are kept after restarts.
+    pub(super) are_kept_after_restarts: bool,
     pub(super) copied: Set,
     /// The receivers that were not seen to load the base.
     pub(super) unloaded: Set,
@@ -172,6 +174,11 @@ impl World<'_> {
             content: Fact::Known(Content {
                 peers: Some(peers(stored)),
                 kept: peers(self.also.kept[0]),
+                kept_after_restarts: peers(if self.also.are_kept_after_restarts {
+                    self.also.kept[0]
+                } else {
+                    0
+                }),
                 receiver: self.also.receiver.map(name),
                 notice: Notice::default(),
                 writes: 0,
@@ -301,6 +308,11 @@ fn circumstances(lists: &[Set]) -> Vec<Circumstances> {
         Circumstances { kept: [all, 0], ..usual },
         Circumstances { kept: [0, all], ..usual },
         Circumstances { kept: [all, 0], ..allowed(Permissions { remove_kept: true, ..none }) },
+        Circumstances {
+            kept: [all, 0],
+            are_kept_after_restarts: true,
+            ..allowed(Permissions { remove_kept: true, ..none })
+        },
         Circumstances { copied: all, ..allowed(Permissions { is_unannounced: true, ..none }) },
         Circumstances { copied: all, ..allowed(Permissions { lacks_restore: true, ..none }) },
         allowed(Permissions { lacks_restore: true, ..none }),
