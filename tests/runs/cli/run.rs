@@ -2,6 +2,7 @@
 //! end.
 
 mod daily;
+mod kept;
 mod live;
 mod process;
 mod proxies;

@@ -30,9 +30,9 @@ use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 use self::stale::empty_list_note;
 pub(crate) use self::stuck::{
-    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, RENAMED, REPAIRED, SAVE_KEPT, Stuck, WHY_KEPT,
-    WHY_KEPT_AFTER_RESTARTS, leftover_notes, newer_clause, newer_text, only_file_hints,
-    stuck_hints, stuck_notes,
+    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, RELEASE_KEPT, RENAMED, REPAIRED, SAVE_KEPT, Stuck,
+    WHY_KEPT, WHY_KEPT_AFTER_RESTARTS, kept_after_restarts_notes, leftover_notes, newer_clause,
+    newer_text, only_file_hints, stuck_hints, stuck_notes,
 };
 pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;

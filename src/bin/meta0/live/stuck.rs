@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use meta0::Base;
-use meta0::run::{Hindrance, NewerTable, OldCopies, Retention, RunReport, StuckBase};
+use meta0::run::{Hindrance, NewerTable, Retention, RunReport, StuckBase};
 
 use super::stale::GONE_META0;
 use crate::text::note::Note;
@@ -16,6 +16,9 @@ const SHOWN_REASONS: usize = 10;
 
 const SLOW_COPY: &str = "raise proxy.outgoing.timeout.common on the proxies (30 s by default, at \
                          most 60), or lower --jobs";
+
+const IN_LOGS: &str =
+    "the logs of the proxy and of the services have the cause. Correct it, and repeat the command";
 
 pub(crate) const RENAMED: &str = "check this disk. Keep the files of stuck databases, and old \
     copies that may have unique writes. The other files were replaced by those of their peers";
@@ -90,15 +93,20 @@ pub(crate) const GET_DATA_BACK: [&str; 6] = [
     "when you need no kept copy any more, repeat the command with --remove-kept",
 ];
 
-/// How to find out whether a copy that is kept after restarts has a write of its own.
-pub(crate) const COMPARE_KEPT: &str = "before you remove such a file, compare it as \"Restarts during a move\" of docs/recovery.md shows";
+/// How to find out whether a kept copy, or a slave, has a write that the master lacks.
+pub(crate) const COMPARE_KEPT: &str = "compare all files of these databases, and give each master what it lacks, as \
+    \"Compare the files\" of docs/recovery.md shows";
+
+/// What follows that comparison.
+pub(crate) const RELEASE_KEPT: &str = "only then add --remove-kept, which makes the slaves fetch from the master, and \
+    destroys the old files";
 
 /// How to save kept copies.
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
 
 /// Why old copies are kept after restarts.
 pub(crate) const WHY_KEPT_AFTER_RESTARTS: &str = "the master and another peer seem to have been away during the \
-    move. A peer can then lack a write although it has the right version, so no remaining file is known to be complete";
+    move. A peer can then lack a write although it has the right version, so the master may lack it too";
 
 /// Why old copies are kept.
 pub(crate) const WHY_KEPT: &str =
@@ -153,7 +161,7 @@ impl Stuck {
 #[derive(Default)]
 struct StuckGroup {
     bases: Vec<Base>,
-    /// The services that keep their replicas from electing a master.
+    /// The services to start or restart.
     restart: BTreeSet<String>,
 }
 
@@ -185,8 +193,7 @@ pub(crate) fn stuck_notes(all: &[StuckBase], down_meta0: &BTreeSet<String>) -> V
     notes
 }
 
-/// How to remove the cause. `restart` are the services that keep the replicas from electing a
-/// master.
+/// How to remove the cause. `restart` are the services to start or restart.
 pub(crate) fn stuck_hints(
     stuck: Stuck,
     reason: &Hindrance,
@@ -221,20 +228,20 @@ pub(crate) fn stuck_hints(
             vec![format!("start {}, and repeat the command", service_list(restart))]
         }
         Hindrance::Unrestored => vec![
-format!("start {}, and repeat the command", service_list(restart)),
-"only if they are gone for good, run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each \
+            format!("start {}, and repeat the command", service_list(restart)),
+            "only if they are gone for good, run `sqlite3 COPY 'PRAGMA integrity_check'` on a copy of each \
                 remaining file, and repeat the command with --restore. Clients then lose the writes that \
                 these files lack".to_owned(),
-],
-// Only the plan that has dropped a master knows this service.
+        ],
+        // Only the plan that has dropped a master knows this service.
         Hindrance::NoMaster if stuck == Stuck::Bases => vec![
             no_master_hint(restart),
             "if the run of an earlier plan was killed, run that plan with --settle instead of the restarts".to_owned(),
         ],
         Hindrance::NoMaster => vec![no_master_hint(restart)],
         Hindrance::Refused { service, .. } => vec![format!(
-            "free space on the volume of {service}, or correct the error in its log. Then repeat \
-             the command"
+            "free space on the volume of {service}, or correct the error in its log. Then restart this \
+             service, and repeat the command"
         )],
         Hindrance::Behind { service } => vec![format!(
             "check the disk of {service} for errors and free space, restart the service, and \
@@ -245,10 +252,18 @@ format!("start {}, and repeat the command", service_list(restart)),
             format!("otherwise repair its disk first, or {}", stuck.replace_service(service)),
         ],
         Hindrance::ResolverCache { service } => vec![format!(
-"set resolver.cache.enabled=off in the sds.conf of {service}, restart this service, and \
+            "set resolver.cache.enabled=off in the sds.conf of {service}, restart this service, and \
              repeat the command"
-)],
-Hindrance::Kept { .. } => kept_hints(stuck),
+        )],
+        Hindrance::Failed { .. } if !restart.is_empty() => vec![
+            format!(
+                "if the disk was full, free space, restart {}, and repeat the command. Until a restart, a \
+                 service can't read the empty files that failed copies have left",
+                service_list(restart)
+            ),
+            IN_LOGS.to_owned(),
+        ],
+        Hindrance::Kept { .. } => kept_hints(stuck),
         reason => plain_hints(reason).iter().map(|&hint| hint.to_owned()).collect(),
     }
 }
@@ -276,6 +291,7 @@ fn kept_hints(stuck: Stuck) -> Vec<String> {
     vec![
         "save the old files, which may have the only copy of some writes: stop their service, and copy \
          its volume".to_owned(),
+        COMPARE_KEPT.to_owned(),
         "if the quorum is lost, try to start the peers and repeat the command".to_owned(),
         format!(
             "otherwise {change_receiver}, or add --remove-kept, which destroys the kept copies of \
@@ -349,10 +365,7 @@ const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
         Hindrance::OtherPeers => {
             &["finish the plan or the move that has begun, and repeat the command"]
         }
-        _ => &[
-            "the logs of the proxy and of the services have the cause. Correct it, and repeat the \
-             command",
-        ],
+        _ => &[IN_LOGS],
     }
 }
 
@@ -362,12 +375,7 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
     for (service, by_base) in &report.newer_copies {
         notes.extend(newer_note(service, by_base));
     }
-    for (service, bases) in &report.kept_after_restarts {
-        let files = plural(bases.len(), "old file");
-        let text = format!("{service} keeps {files} after restarts ({})", first_bases(bases));
-        let note = Note::with_hint("kept_after_restarts", text, COMPARE_KEPT);
-        notes.push(note.because(WHY_KEPT_AFTER_RESTARTS).warning());
-    }
+    notes.extend(kept_after_restarts_notes(&report.kept_after_restarts).map(Note::warning));
     for (service, bases) in &report.renamed {
         let files = plural(bases.len(), "damaged file");
         let text = format!("{service} has renamed {files} to *.corrupted ({})", first_bases(bases));
@@ -376,10 +384,18 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
 
     let mut by_reason = BTreeMap::<_, Vec<_>>::new();
     for copies in &report.old_copies {
-        by_reason.entry(copies.reason).or_default().push(copies);
+        // Those that are kept after restarts have their note already.
+        let named = report
+            .kept_after_restarts
+            .get(&copies.service)
+            .filter(|_| copies.reason == Retention::Kept);
+        let count = count_others(&copies.bases, named);
+        if count > 0 {
+            by_reason.entry(copies.reason).or_default().push((&copies.service, count));
+        }
     }
-    for (reason, copies) in by_reason {
-        notes.push(old_copies_note(reason, &copies));
+    for (reason, counts) in by_reason {
+        notes.push(old_copies_note(reason, &counts));
     }
 
     // A base that is stuck for a slow copy has the same hint already.
@@ -391,6 +407,23 @@ pub(crate) fn leftover_notes(report: &RunReport) -> Vec<Note> {
         notes.push(Note::with_hint("slow_copies", text, SLOW_COPY));
     }
     notes
+}
+
+/// The number of `bases` that are not among the ascending `named` ones.
+fn count_others(bases: &[Base], named: Option<&Vec<Base>>) -> usize {
+    bases.iter().filter(|base| named.is_none_or(|named| named.binary_search(base).is_err())).count()
+}
+
+/// A note for each service that keeps old files after restarts.
+pub(crate) fn kept_after_restarts_notes(
+    kept: &BTreeMap<String, Vec<Base>>,
+) -> impl Iterator<Item = Note> {
+    kept.iter().map(|(service, bases)| {
+        let files = plural(bases.len(), "old file");
+        let text = format!("{service} keeps {files} after restarts ({})", first_bases(bases));
+        let note = Note::new("kept_after_restarts", text).because(WHY_KEPT_AFTER_RESTARTS);
+        note.hints([COMPARE_KEPT, RELEASE_KEPT])
+    })
 }
 
 /// The note about the old copies of one service that are newer than their bases.
@@ -408,15 +441,19 @@ fn newer_note(service: &str, by_base: &BTreeMap<Base, NewerTable>) -> Option<Not
     Some(Note::new("newer_copies", text).because(reason).hints(GET_DATA_BACK).problem())
 }
 
-/// The note about all old copies that stay for one reason.
-fn old_copies_note(reason: Retention, old_copies: &[&OldCopies]) -> Note {
-    let count: usize = old_copies.iter().map(|copies| copies.bases.len()).sum();
+/// The note about all old copies that stay for one reason. `counts` has their number on each service.
+fn old_copies_note(reason: Retention, counts: &[(&String, usize)]) -> Note {
+    let count: usize = counts.iter().map(|(_, count)| count).sum();
     let subject = agree(count, "old copy stays", "old copies stay");
-    let services = first_names(old_copies.iter().map(|copies| &copies.service));
+    let services = first_names(counts.iter().map(|(service, _)| *service));
     let note = Note::new("old_copies", format!("{subject} on {services}"));
     match reason {
-        Retention::Kept => note.because(WHY_KEPT).hint(SAVE_KEPT).hint("when you need none of their data, repeat the command with --remove-kept, which destroys them"),
-Retention::PeerDown => note.because("a service that keeps the base is down").hint(
+        Retention::Kept => note.because(WHY_KEPT).hints([
+            SAVE_KEPT,
+            COMPARE_KEPT,
+            "when you need none of their data, repeat the command with --remove-kept, which destroys them",
+        ]),
+        Retention::PeerDown => note.because("a service that keeps the base is down").hint(
             "repeat the command as soon as the service is up: it then gets the new peers, and the \
              old copies are removed",
         ),

@@ -10,8 +10,8 @@ use meta0::run::Retention;
 
 use crate::commands::meta2::volume::Volume;
 use crate::live::{
-    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, Namespace, RENAMED, SAVE_KEPT, Stuck, WHY_KEPT,
-    WHY_KEPT_AFTER_RESTARTS, newer_text, stuck_hints,
+    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, Namespace, RELEASE_KEPT, RENAMED, SAVE_KEPT, Stuck,
+    WHY_KEPT, WHY_KEPT_AFTER_RESTARTS, newer_text, stuck_hints,
 };
 use crate::text::note::Note;
 use crate::text::words::{grouped, if_any, plural, quoted, quoted_option, quoted_path};
@@ -99,21 +99,22 @@ struct OldCopy {
 }
 
 impl OldCopy {
-    fn hints(&self) -> [&'static str; 2] {
+    fn hints(&self) -> Vec<&'static str> {
         if self.is_deleted {
-            [
+            vec![
                 "these containers are deleted. If a name is used again on this service, the \
                  deleted objects return",
                 "so delete the files: `meta0 meta2 index VOLUME` prints their paths",
             ]
         } else if self.reason == Retention::Kept {
-            [
+            vec![
                 SAVE_KEPT,
+                COMPARE_KEPT,
                 "when you need none of their data, `meta0 meta2 index VOLUME` prints the command that removes \
                  them. Add --remove-kept to it",
             ]
         } else {
-            [
+            vec![
                 "a disk that is gone needs nothing more",
                 "otherwise run `meta0 meta2 index VOLUME` when all services are up: it prints \
                  the command that removes the files",
@@ -274,7 +275,7 @@ impl Groups {
         (self.restarted.count > 0).then(|| {
             let fact = "the old file is kept after restarts".to_owned();
             let note = self.restarted.note("kept_after_restarts", fact);
-            note.because(WHY_KEPT_AFTER_RESTARTS).hint(COMPARE_KEPT).warning()
+            note.because(WHY_KEPT_AFTER_RESTARTS).hints([COMPARE_KEPT, RELEASE_KEPT]).warning()
         })
     }
 

@@ -40,7 +40,8 @@ pub(super) struct MoveArgs {
     /// Copy single replicas, which empties a container whose file is damaged
     #[arg(long, help_heading = "Safety", hide_short_help = true)]
     restore: bool,
-    /// Also remove or overwrite old copies that may have data that exists nowhere else
+    /// Also remove or overwrite old copies that may have data that exists nowhere else. Compare the files
+    /// first, as docs/recovery.md shows
     #[arg(long, help_heading = "Safety", hide_short_help = true)]
     remove_kept: bool,
 

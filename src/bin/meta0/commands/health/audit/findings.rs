@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use meta0::Base;
 use meta0::run::{Audit, Preview, Risk, RunReport};
 
-use crate::live::{FIND_RENAMED, stuck_notes};
+use crate::live::{FIND_RENAMED, kept_after_restarts_notes, stuck_notes};
 use crate::text::note::Note;
 use crate::text::words::{agree, escaped, first_bases, first_names, fitting, plural, some_bases};
 
@@ -87,9 +87,20 @@ pub(super) fn file_findings(audit: &Audit, down: &[String]) -> Vec<Note> {
     notes.extend(stranded_note(audit));
     notes.extend(endangered_note(audit));
     notes.extend(service_notes("missing", &audit.missing));
-    notes.extend(service_notes("stray", &audit.stray));
+    notes.extend(kept_after_restarts_notes(&audit.kept_after_restarts));
+    notes.extend(service_notes("stray", &other_strays(audit)));
     notes.extend(unseen_note(audit, down));
     notes
+}
+
+/// The stray files that are not kept after restarts.
+fn other_strays(audit: &Audit) -> BTreeMap<String, Vec<Base>> {
+    let mut strays = audit.stray.clone();
+    for (service, kept) in &audit.kept_after_restarts {
+        strays.entry(service.clone()).or_default().retain(|base| kept.binary_search(base).is_err());
+    }
+    strays.retain(|_, bases| !bases.is_empty());
+    strays
 }
 
 fn stranded_note(audit: &Audit) -> Option<Note> {

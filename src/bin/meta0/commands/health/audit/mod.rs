@@ -68,7 +68,8 @@ pub(crate) struct AuditArgs {
 
     /// Also remove the kept copies, which may have the only copy of some writes: stray files that
     /// are newer than their base or unreadable, and those of bases that were restored, started empty,
-    /// declared repaired, reduced to one replica, or given other services without a copy
+    /// declared repaired, reduced to one replica, or given other services without a copy. Compare the files
+    /// first, as docs/recovery.md shows: before a file goes that was kept after restarts, the slaves fetch from the master
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
 
@@ -284,8 +285,9 @@ impl<'a> Survey<'a> {
             None => format!("{verdict}: {summary}\n"),
         };
         let mut report = Report::new("audit", verdict, head).notes(self.notes());
-        // Stranded and damaged bases have hints of their own.
-        let special_bases = self.audit.stranded.len() + self.audit.damaged.len();
+        // These bases have hints of their own.
+        let Audit { stranded, damaged, kept_after_restarts, .. } = &self.audit;
+        let special_bases = stranded.len() + damaged.len() + file_count(kept_after_restarts);
         if self.changes > special_bases && self.run.is_none() {
             let next = "next: --repair fetches the missing files, and removes the stray files \
                         except kept copies";
@@ -374,9 +376,17 @@ fn states(audit: &Audit) -> [(&'static str, usize); 5] {
     ]
 }
 
+/// The number of files of each kind. Those that are kept after restarts are stray too.
+fn files(audit: &Audit) -> [(&'static str, usize); 3] {
+    [
+        ("missing", file_count(&audit.missing)),
+        ("stray", file_count(&audit.stray)),
+        ("kept_after_restarts", file_count(&audit.kept_after_restarts)),
+    ]
+}
+
 fn plugin_status(audit: &Audit, verdict: Verdict, summary: String, notes: &[Note]) -> PluginStatus {
-    let files = [("missing", file_count(&audit.missing)), ("stray", file_count(&audit.stray))];
-    let counts = states(audit).into_iter().chain(files);
+    let counts = states(audit).into_iter().chain(files(audit));
     let figures: Vec<_> = counts.map(|(key, count)| format!("{key}={count};;;0")).collect();
     let is_critical = !audit.damaged.is_empty()
         || !audit.destroyed.is_empty()
@@ -395,8 +405,9 @@ fn metrics<'a>(json: &Json<'a>, verdict: Verdict) -> Metrics<'a> {
         metrics.sample(&[("state", state)], bases);
     }
     metrics.gauge(Gauge::new("audit_files", "Files that are missing or stray."));
-    metrics.sample(&[("kind", "missing")], file_count(&json.audit.missing));
-    metrics.sample(&[("kind", "stray")], file_count(&json.audit.stray));
+    for (kind, count) in files(json.audit) {
+        metrics.sample(&[("kind", kind)], count);
+    }
     metrics
 }
 

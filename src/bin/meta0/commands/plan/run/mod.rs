@@ -89,7 +89,8 @@ pub(crate) struct RunArgs {
     /// Also copy single replicas, which empties a base whose file is damaged
     #[arg(long, help_heading = "Safety")]
     restore: bool,
-    /// Also remove the kept copies of the plan's bases, which may have the only copy of some writes
+    /// Also remove the kept copies of the plan's bases, which may have the only copy of some writes.
+    /// Compare the files first, as docs/recovery.md shows
     #[arg(long, help_heading = "Safety")]
     remove_kept: bool,
 
