@@ -159,20 +159,18 @@ def look_up(copies: list[Copy], query: str, cid: bytes) -> list[Any]:
     return sorted(results)
 
 
-def doubt(proxy: Proxy, copies: list[Copy], cid: bytes) -> str | None:
-    """The reason not to link a container again, if there is one."""
+def has_files(proxy: Proxy, copies: list[Copy], cid: bytes) -> bool | None:
+    """Whether a container has a meta2 file. None if no copy names its services."""
     query = "SELECT url, seq FROM services WHERE cid = ? AND srvtype = 'meta2'"
     statuses: list[int] = []
     for services, sequence in look_up(copies, query, cid):
         about = {"type": "meta2", "cid": cid.hex().upper(), "seq": sequence}
         statuses += proxy.statuses("has", service_id=services, **about).values()
-    if OK in statuses:
-        return None
     if not statuses:
-        return "no file names its meta2 services: it is unfinished, or no container"
-    if set(statuses) == {NO_FILE}:
-        return "its meta2 services have no file: it is deleted"
-    raise Uncompared(f"the meta2 services of {cid.hex().upper()} did not answer")
+        return None
+    if OK not in statuses and set(statuses) != {NO_FILE}:
+        raise Uncompared(f"the meta2 services of {cid.hex().upper()} did not answer")
+    return OK in statuses
 
 
 def command(row: Row, name: str, master: Copy) -> list[str] | None:
@@ -198,20 +196,26 @@ def container_lines(
     """The rows of one container in a base, and the commands that add them."""
     cid = rows[0].cells["cid"]
     names = look_up(copies, "SELECT account, user FROM users WHERE cid = ?", cid)
-    reason = doubt(proxy, copies, cid) if names else "no file has its name"
-    yield f"# container {json.dumps(names[0] if names else cid.hex().upper())}"
+    exists = has_files(proxy, copies, cid) if names else False
+    state = {
+        True: "exists",
+        False: "is deleted",
+        None: "has no meta2 service. Enable its commands only if a client needs it",
+    }
+    yield f"# {json.dumps(names[0] if names else cid.hex().upper())} {state[exists]}"
     # A link or a property needs its container.
     for row in sorted(rows, key=lambda row: row.table != "users"):
         yield row.comment()
-        if reason is not None:
+        if exists is False:
             continue
         account, name = names[0]
-        if arguments := command(row, name, master):
-            yield shlex.join(["openio", f"--oio-account={account}", "reference", *arguments])
-        else:
-            yield "#   no command: the master has another value, which may be the later one"
-    if reason is not None:
-        yield f"#   no command: {reason}"
+        arguments = command(row, name, master)
+        if arguments is None:
+            yield "#   the master has another value, which may be the later one"
+            continue
+        line = shlex.join(["openio", f"--oio-account={account}", "reference", *arguments])
+        # A name can have a line break.
+        yield line if exists else "#" + line.replace("\n", "\n#")
 
 
 def compare(proxy: Proxy, name: str, copies: list[Copy]) -> list[str]:

@@ -98,6 +98,11 @@ class CompareFiles(unittest.TestCase):
         self.assertIn("deleted", self.compare(1).stdout)
         self.assertEqual(self.words(), [])
 
+    def test_a_reference_without_services_gets_only_a_disabled_command(self):
+        self.write({"a:1": container("two\nlines")[:1]})
+        self.assertIn("\n#openio ", self.compare(1).stdout)
+        self.assertEqual(self.words(), [])
+
     def test_a_property_is_set_only_if_the_master_has_no_other_value(self):
         old = cid("old")
         rows = [("properties", old, "colour", "red"), ("properties", old, "size", "1")]
