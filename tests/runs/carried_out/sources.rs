@@ -5,11 +5,11 @@ use std::time::Duration;
 use itertools::{Itertools, iproduct};
 use meta0::Base;
 
-use super::examples::options;
+use super::examples::{mapping, options, player};
 use super::player::Player;
 use super::restarts::{lacking, last_store, misled_peers, moving, run};
 use super::schedule::Incident;
-use crate::namespace::{Absence, ELECTION_LIFE, Id, LOG_LIFE, Namespace, Release};
+use crate::namespace::{Absence, ELECTION_LIFE, Id, LOG_LIFE, Namespace, Release, Settings};
 use crate::{depth, figures};
 
 /// The service that the move drops.
@@ -198,6 +198,32 @@ fn known_gap_two_rolling_restarts_of_a_container_can_pass_for_one() {
     let mut results =
         rounds.map(|(first, second)| repeat(&mut after_rounds(kill, &[&first, &second])));
     assert!(results.any(|result| result.destroyed > 0));
+}
+
+/// The base `03` shares its folder, so its own IDs show nothing. Those of `A0` show that the services have restarted twice.
+#[test]
+fn a_second_round_that_one_base_shows_protects_the_others() {
+    let fetches_after_two_rounds = |rows: &str| {
+        let before = mapping(2, "");
+        let plan = before.diff(&mapping(2, rows), None).unwrap();
+        let settings = Settings { has_short_links: true, ..Settings::default() };
+        let mut calm = player(&before, plan.clone(), settings);
+        assert!(run(&mut calm, &options(), &[]));
+        let last_link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+        let mut player = player(&before, plan.clone(), settings);
+        assert!(!run(&mut player, &options(), &[(last_link, Incident::Kill)]));
+        for service in [1, 2, 3, 0, 1, 2, 3, 0] {
+            player.stage.namespace.restart(service);
+            plan.changed_bases().for_each(|base| player.stage.namespace.touch(base));
+        }
+
+        assert!(run(&mut player, &options(), &[]));
+
+        let killed = last_link + 1;
+        player.routes[killed..].iter().filter(|route| *route == "admin/sync").count()
+    };
+    assert!(fetches_after_two_rounds("03: b c d") > 0);
+    assert_eq!(fetches_after_two_rounds("03: b c d | A0: b c d"), 0);
 }
 
 /// The first joiner of a new election can be any peer.
