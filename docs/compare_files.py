@@ -152,7 +152,7 @@ def lacking_rows(copies: list[Copy], master: Copy) -> list[Row]:
 
 def look_up(copies: list[Copy], query: str, cid: bytes) -> list[Any]:
     """The distinct results of a query about a container in some copies."""
-    results = set()
+    results: set[Any] = set()
     for copy in copies:
         with closing(sqlite3.connect(uri(copy), uri=True)) as database:
             results.update(database.execute(query, [cid]))
