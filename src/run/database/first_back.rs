@@ -36,11 +36,12 @@ impl Absentee<'_> {
     }
 
     /// Whether at most one other return can precede its present file. A later fetch can have had a misled source.
-    fn is_right(&self, all: &[Self]) -> bool {
+    /// `unlogged` is the number of earlier returns that no log may show.
+    fn is_right(&self, all: &[Self], unlogged: usize) -> bool {
         let has_file_since = self.log.unbroken_since.max(self.log.fetched_at.unwrap_or(0));
         let returns = all.iter().flat_map(|peer| &peer.returns);
         let with_own = returns.filter(|time| **time <= has_file_since).count();
-        self.has_restarted && with_own <= 2
+        self.has_restarted && with_own + unlogged <= 2
     }
 
     /// The highest ID that the first node of any of these logs can have, by the latest node of this peer.
@@ -66,12 +67,13 @@ impl Memory {
         &mut self,
         facts: &Facts,
         id: DatabaseId,
+        has_lasting_logs: bool,
         restarted_twice: &mut Peers,
     ) {
         if self.trails.source == Source::Undecided
             && let Some(lead) = facts.lead()
         {
-            let source = self.first_back(facts, &lead, id, restarted_twice);
+            let source = self.first_back(facts, &lead, id, has_lasting_logs, restarted_twice);
             self.trails.trust(source);
         }
         if let Source::FirstBack { service, is_one_round: false } = &self.trails.source
@@ -86,6 +88,7 @@ impl Memory {
         facts: &Facts,
         lead: &Lead<'_>,
         id: DatabaseId,
+        has_lasting_logs: bool,
         restarted_twice: &mut Peers,
     ) -> Source {
         let peers = &(&lead.stored | &lead.cached) | &facts.dropped(lead);
@@ -104,11 +107,14 @@ impl Memory {
             return Source::Nobody;
         }
 
+        // Up to OpenIO 7, a peer that has left the election since its return seems to have returned later.
+        let shows_all_returns = has_lasting_logs || lost_nodes.is_some_and(|nodes| nodes <= 0);
+        let unlogged = usize::from(!shows_all_returns);
         // A dropped peer can't become the master.
         let stays = |peer: &Absentee<'_>| {
             lead.stored.contains(peer.service) && facts.cached(peer.service).is_some()
         };
-        match absentees.iter().find(|peer| stays(peer) && peer.is_right(&absentees)) {
+        match absentees.iter().find(|peer| stays(peer) && peer.is_right(&absentees, unlogged)) {
             Some(first) => Source::FirstBack { service: first.service.clone(), is_one_round },
             None => Source::Nobody,
         }

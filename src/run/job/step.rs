@@ -87,18 +87,7 @@ impl<D: Directory> Job<D> {
         let failed_election = self.failed_election.take();
         loop {
             if matches!(self.kind, Kind::Move | Kind::Repair) {
-                self.memory.complete_logs(&mut facts);
-                self.memory.watch_files(&facts)?;
-                let replicas = self.directory.replicas();
-                self.memory.watch_logs(&facts, &replicas.returns(), replicas.has_local_reads());
-                replicas.handle.with(|state| {
-                    self.memory.choose_source(
-                        &facts,
-                        replicas.id,
-                        &mut state.services.restarted_twice,
-                    );
-                });
-                self.memory.keep_dropped(&facts, self.is_advancing());
+                self.watch(&mut facts)?;
             }
             self.remember(&facts, is_joined);
             let Step { mut actions, then } = self.decide(&mut facts);
@@ -155,6 +144,21 @@ impl<D: Directory> Job<D> {
                 }
             }
         }
+    }
+
+    /// Adds a look to what the job knows of the files and the election logs.
+    fn watch(&mut self, facts: &mut Facts) -> Result<(), Hindrance> {
+        self.memory.complete_logs(facts);
+        self.memory.watch_files(facts)?;
+        let replicas = self.directory.replicas();
+        let has_lasting_logs = replicas.has_local_reads();
+        self.memory.watch_logs(facts, &replicas.returns(), has_lasting_logs);
+        replicas.handle.with(|state| {
+            let restarted_twice = &mut state.services.restarted_twice;
+            self.memory.choose_source(facts, replicas.id, has_lasting_logs, restarted_twice);
+        });
+        self.memory.keep_dropped(facts, self.is_advancing());
+        Ok(())
     }
 
     /// The hindrance after the requests for another master. If they have only now succeeded, no look

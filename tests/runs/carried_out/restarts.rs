@@ -135,6 +135,17 @@ fn a_misled_master_makes_the_run_destroy_no_last_file_of_a_write() {
     assert_cures(Absence::RestartAsMaster, &[None, Some(0), Some(8), Some(21)]);
 }
 
+/// The first run is killed while it elects its source, and has ended the log of a peer that returned early.
+#[test]
+fn a_misled_peer_is_no_source_after_a_leave_has_hidden_an_earlier_return() {
+    let mut calm = moving(Release::V6, false);
+    assert!(run(&mut calm, &options(), &[]));
+    let request = calm.routes.iter().position(|route| route == "admin/sync").unwrap() + 1;
+    let case =
+        Case { release: Release::V6, has_containers: false, request, place: 0, kill: Some(8) };
+    assert!(case.assert_cure(Absence::RestartAsMaster));
+}
+
 #[test]
 fn a_slave_that_was_silent_fetches() {
     assert_cures(Absence::Hang, &[None]);
