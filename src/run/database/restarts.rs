@@ -145,8 +145,13 @@ impl Facts {
 impl Lead<'_> {
     /// Those of some dropped services whose files an unsure job keeps. A rollback leaves all earlier peers as they
     /// are, and its repeat has to overwrite the file of the receiver.
-    pub(super) fn to_keep(&self, mut dropped: Peers, is_advancing: bool) -> Peers {
-        dropped.retain(|service| is_advancing || self.content.receiver.as_ref() != Some(service));
+    /// `last` is the row after the plan.
+    pub(super) fn to_keep(&self, mut dropped: Peers, is_advancing: bool, last: &Peers) -> Peers {
+        if let Some(receiver) = &self.content.receiver
+            && (!is_advancing || last.contains(receiver))
+        {
+            dropped.remove(receiver);
+        }
         dropped
     }
 }
@@ -195,12 +200,12 @@ impl Memory {
     }
 
     /// Keeps the files of the services that a look shows as dropped, if the job is unsure.
-    pub(in crate::run) fn keep_dropped(&mut self, facts: &Facts, is_advancing: bool) {
+    pub(in crate::run) fn keep_dropped(&mut self, facts: &Facts, is_advancing: bool, last: &Peers) {
         let Some(lead) = facts.lead() else { return };
         self.kept_after_restarts.extend(lead.content.kept_after_restarts.clone());
         if self.trails.source != Source::Steady {
             let dropped =
-                &lead.to_keep(facts.dropped(&lead), is_advancing) - &self.kept_after_restarts;
+                &lead.to_keep(facts.dropped(&lead), is_advancing, last) - &self.kept_after_restarts;
             self.kept.extend(dropped.clone());
             self.kept_after_restarts.extend(dropped);
         }

@@ -157,7 +157,7 @@ impl<D: Directory> Job<D> {
             let restarted_twice = &mut state.services.restarted_twice;
             self.memory.choose_source(facts, replicas.id, has_lasting_logs, restarted_twice);
         });
-        self.memory.keep_dropped(facts, self.is_advancing());
+        self.memory.keep_dropped(facts, self.is_advancing(), self.course.last());
         Ok(())
     }
 

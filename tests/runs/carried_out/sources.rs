@@ -219,11 +219,27 @@ fn a_second_round_that_one_base_shows_protects_the_others() {
 
         assert!(run(&mut player, &options(), &[]));
 
-        let killed = last_link + 1;
-        player.routes[killed..].iter().filter(|route| *route == "admin/sync").count()
+        player.routes.iter().filter(|route| *route == "admin/sync").count()
     };
     assert!(fetches_after_two_rounds("03: b c d") > 0);
     assert_eq!(fetches_after_two_rounds("03: b c d | A0: b c d"), 0);
+}
+
+#[test]
+fn a_move_that_follows_an_interrupted_rollback_keeps_no_file_of_its_receiver() {
+    let kill = Kill { release: Release::Master, has_containers: false, is_in_last_link: false };
+    let back = options().back(true);
+    let mut calm = kill.play();
+    assert!(run(&mut calm, &back, &[]));
+    let link = calm.routes.iter().rposition(|route| route == "admin/meta0_force").unwrap();
+    let mut player = kill.play();
+    assert!(!run(&mut player, &back, &[(link + 1, Incident::Kill)]));
+    let (base, namespace) = subject(&mut player);
+    assert!(!namespace.row(base).has(3) && namespace.holders(base).has(3));
+    namespace.restart(0);
+    namespace.restart(1);
+
+    assert!(run(&mut player, &options(), &[]));
 }
 
 /// The first joiner of a new election can be any peer.

@@ -31,7 +31,7 @@ impl StorePeers {
             kept.extend(&lead.stored - next);
         }
         if facts.is_unsure() {
-            kept.extend(lead.to_keep(&lead.stored - next, goal.is_advancing));
+            kept.extend(lead.to_keep(&lead.stored - next, goal.is_advancing, goal.course.last()));
         }
         let is_drop = !lead.stored.is_subset(next) && kept == lead.content.kept;
         let receiver = match lead.content.receiver.as_ref().filter(|_| is_drop) {
