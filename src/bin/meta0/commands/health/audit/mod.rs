@@ -51,7 +51,7 @@ Exit status:
 /// The report lists missing files, files on services outside the mapping, and destroyed or unused bases.
 #[derive(Debug, Args)]
 #[command(after_long_help = HELP)]
-#[command(mut_args(|option| order(option, "namespace proxy rules repair yes cron format")))]
+#[command(mut_args(|option| order(option, "namespace proxy rules repair remove-kept yes cron format")))]
 #[command(mut_args(hide_rules))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct AuditArgs {
@@ -66,10 +66,12 @@ pub(crate) struct AuditArgs {
     #[arg(short, long, help = YES, requires = "repair", help_heading = "Repair")]
     yes: bool,
 
-    /// Also remove the kept copies, which may have the only copy of some writes: stray files that
-    /// are newer than their base or unreadable, and those of bases that were restored, started empty,
-    /// declared repaired, reduced to one replica, or given other services without a copy. Compare the files
-    /// first, as docs/recovery.md shows: before a file goes that was kept after restarts, the slaves fetch from the master
+    /// Also remove the kept copies, which may have the only copy of some writes. Compare the files
+    /// first, as docs/recovery.md shows
+    ///
+    /// These are stray files that are newer than their base or unreadable, and those of bases that were
+    /// restored, started empty, declared repaired, reduced to one replica, or given other services without
+    /// a copy. Before a file goes that was kept after restarts, the slaves fetch from the master
     #[arg(long, requires = "repair", help_heading = "Repair")]
     remove_kept: bool,
 
