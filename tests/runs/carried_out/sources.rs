@@ -190,6 +190,26 @@ fn after_two_rolling_restarts_of_a_base_no_peer_is_overwritten() {
     assert!(misled > 0);
 }
 
+#[test]
+fn a_second_round_without_writes_makes_the_repeat_destroy_no_last_file_of_a_write() {
+    let kills = Kill::all(Release::Master).chain(Kill::all(Release::V6));
+    let cases = iproduct!(kills.filter(|kill| !kill.has_containers), orders(), orders());
+    for (kill, first, second) in cases.step_by(depth::pick(23, 1)) {
+        let mut player = after_rounds(kill, &[&first]);
+        let (base, namespace) = subject(&mut player);
+        for &service in &second {
+            let address = namespace.address(service).to_owned();
+            namespace.stop(&address);
+            namespace.read(0, base).ok();
+            namespace.start(&address);
+        }
+
+        let result = repeat(&mut player);
+
+        assert_eq!(result.destroyed, 0, "{kill:?} {first:?} {second:?} {result:?}");
+    }
+}
+
 /// The manual has this limit. The other containers in its folder raise the IDs as a second round does.
 #[test]
 fn known_gap_two_rolling_restarts_of_a_container_can_pass_for_one() {
