@@ -23,6 +23,8 @@ pub(in crate::run) struct Trails {
     /// The peers whose files may hold other data than their versions say.
     doubted: Peers,
     pub(super) source: Source,
+    /// The peers that the latest reading has shown to have fetched, without showing their master.
+    open_fetches: Peers,
     /// The highest ID in the election before any absence, with the nodes that the job has caused since.
     pub(super) last_id: Option<i64>,
     /// Whether the latest reading has shown an absence.
@@ -164,6 +166,7 @@ impl Trails {
         self.check_first_back(logs, returns, master);
         self.has_news = false;
         let mut fetchers = BTreeMap::new();
+        let open_fetches = std::mem::take(&mut self.open_fetches);
         for (service, log) in logs {
             let is_witness = self.is_witness(service);
             let Some(trail) = self.peers.get_mut(service) else { continue };
@@ -177,7 +180,8 @@ impl Trails {
                 self.has_news = true;
             }
             // A fetch can have come before the silence.
-            let has_fetched = log.fetch == Fetch::FromMaster && log.fetched_at > trail.read_to;
+            let is_new = log.fetched_at > trail.read_to || open_fetches.contains(service);
+            let has_fetched = log.fetch == Fetch::FromMaster && is_new;
             if has_fetched && absence != Some(Absence::Silence) {
                 fetchers.insert(service, absence);
             }
@@ -209,7 +213,10 @@ impl Trails {
             self.doubted.extend(others.map(|(peer, _)| peer.clone()));
             fetchers.retain(|_, absence| absence.is_some());
         }
-        if master.is_some_and(|master| self.is_steady(&master)) && !self.lacks_source() {
+        if master.is_none() && matches!(self.source, Source::FirstBack { .. }) {
+            // No witness names the master. A look that begins with such a reading must not use up the fetch.
+            self.open_fetches = fetchers.into_keys().cloned().collect();
+        } else if master.is_some_and(|master| self.is_steady(&master)) && !self.lacks_source() {
             let refreshed = fetchers.into_keys().filter(|heir| self.doubted.remove(*heir));
             self.refreshed.extend(refreshed.cloned());
         }

@@ -41,3 +41,29 @@ fn a_dropped_master_that_leaves_has_renamed_no_file() {
             "state": {"Halfway": 14}}"#,
     ));
 }
+
+/// A run back has dropped a service that the plan adds. Since its file is kept, each look reads the elections before
+/// it asks for the master.
+#[test]
+fn a_fetch_from_the_peer_that_returned_first_counts_although_a_new_service_is_kept() {
+    for json in [
+        r#"{"allows_changed": true, "bases": [{"first": 3, "is_only_resized": true, "past":
+            "Written"}], "batch": 200, "digits": 1, "faults": {"orphans": 10}, "jobs": 2, "legs":
+            [{"incidents": [[71, "Stop"]], "pause": 33, "replayed_links": 255, "scope": "Whole"},
+            {"incidents": [[4, "Up"], [89, "Kill"]], "is_back": true, "pause": 72, "scope":
+            "Whole"}, {"incidents": [[22, {"FreezeProxy": 62}], [5, {"Down": 1}], [1, {"Down": 6}],
+            [14, "RequestLost"]], "pause": 24, "scope": "Audit"}], "release": "Master", "replicas":
+            3, "seed": 516436, "state": "Healthy", "writes": 5}"#,
+        r#"{"bases": [{"first": 1, "past": "Written"}], "batch": 200, "digits": 1, "faults":
+            {"failed_fetches": 40}, "has_defaults": true, "jobs": 1, "legs": [{"incidents": [[4,
+            {"Down": 2}], [2, {"Down": 3}], [6, {"Stall": 51}], [7, {"PageAfter": 503}], [60,
+            "Kill"]], "scope": "Whole"}, {"incidents": [[0, {"PageAfter": 504}], [2, {"Down": 8}],
+            [18, {"Stall": 82}], [7, {"PageInstead": 504}], [64, "Kill"]], "is_back": true, "pause":
+            96, "scope": "Whole"}, {"incidents": [[3, {"Down": 0}], [2, {"Down": 6}], [9,
+            {"LateCopyAndRestarts": 2}], [2, {"PageInstead": 502}], [37, {"Down": 6}]], "pause": 34,
+            "scope": "Whole"}], "release": "Master", "removes_kept": true, "replicas": 3, "seed":
+            232256, "state": "Healthy", "writes": 20}"#,
+    ] {
+        assert_holds(&parse(json));
+    }
+}
