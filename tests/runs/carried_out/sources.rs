@@ -117,7 +117,7 @@ fn after_one_rolling_restart_each_peer_ends_with_all_writes() {
 
 /// The manual has this limit: a short log doesn't always show which peer returned first.
 #[test]
-fn up_to_openio_7_one_rolling_restart_loses_no_write_that_the_kept_file_lacks() {
+fn up_to_openio_7_one_rolling_restart_destroys_no_write_and_misleads_no_more_peers() {
     let (mut cured, mut uncured) = (0, 0);
     for (kill, order) in iproduct!(Kill::all(Release::V6), orders()) {
         let result = repeat(&mut after_rounds(kill, &[&order]));
