@@ -65,13 +65,20 @@ impl Ratio {
     /// Rounds down to a whole number; `u64::MAX` if the result has more than 64 bits.
     #[must_use]
     pub fn floor(self) -> u64 {
+        // Nearly all shares fit in 64 bits, whose division needs no call.
+        if let (Ok(numerator), Ok(denominator)) =
+            (u64::try_from(self.numerator), u64::try_from(self.denominator))
+        {
+            return numerator / denominator;
+        }
         u64::try_from(self.numerator / self.denominator).unwrap_or(u64::MAX)
     }
 
     /// Rounds up to a whole number; `u64::MAX` if the result has more than 64 bits.
     #[must_use]
     pub fn ceil(self) -> u64 {
-        u64::try_from(self.numerator.div_ceil(self.denominator)).unwrap_or(u64::MAX)
+        let floor = self.floor();
+        floor.saturating_add(u64::from(u128::from(floor) * self.denominator < self.numerator))
     }
 
     /// The nearest floating-point number, for display and statistics. Different fractions can have
