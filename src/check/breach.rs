@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Base, Level, MinDist};
-use crate::util::{Listed, Shown, WordError, plural, read_word};
+use crate::util::{Listed, Shown, WordError, read_word};
 
 /// A kind of problem that a base can have.
 ///
@@ -42,14 +42,11 @@ pub enum BreachKind {
     /// [`Rules::at_most`]: crate::Rules::at_most
     /// [`Rules::spread`]: crate::Rules::spread
     Crowded,
-    /// A domain has fewer replicas of the base than its [floor](crate::RulesInForce), so more replicas than
-    /// necessary exceed the bare caps.
-    BelowFloor,
 }
 
 impl BreachKind {
     /// All kinds, in the order of reports.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 11] = [
         Self::Dead,
         Self::WithoutQuorum,
         Self::Missing,
@@ -61,7 +58,6 @@ impl BreachKind {
         Self::TooClose,
         Self::Degradation,
         Self::Crowded,
-        Self::BelowFloor,
     ];
 
     /// The name of the kind in reports, such as `too_close`.
@@ -79,7 +75,6 @@ impl BreachKind {
             Self::TooClose => "too_close",
             Self::Degradation => "degradation",
             Self::Crowded => "crowded",
-            Self::BelowFloor => "below_floor",
         }
     }
 
@@ -188,15 +183,6 @@ pub enum BrokenRule {
     /// [`Rules::at_most`]: crate::Rules::at_most
     /// [`Rules::spread`]: crate::Rules::spread
     Crowded(OverCap),
-    /// A domain has fewer replicas of the base than its floor.
-    BelowFloor {
-        /// The level of the domain.
-        level: Level,
-        /// The name of the domain, as in [`Domain::name`](crate::Domain::name).
-        domain: String,
-        /// The number of replicas that every base has to have there.
-        floor: u16,
-    },
 }
 
 /// A domain with more replicas of a base than its cap.
@@ -225,8 +211,7 @@ impl BrokenRule {
             | Self::Duplicate
             | Self::Unknown
             | Self::Unavailable
-            | Self::TooClose { .. }
-            | Self::BelowFloor { .. } => None,
+            | Self::TooClose { .. } => None,
         }
     }
 
@@ -243,7 +228,6 @@ impl BrokenRule {
             Self::TooClose { .. } => BreachKind::TooClose,
             Self::Degradation(_) => BreachKind::Degradation,
             Self::Crowded(_) => BreachKind::Crowded,
-            Self::BelowFloor { .. } => BreachKind::BelowFloor,
         }
     }
 }
@@ -279,7 +263,7 @@ impl Breach {
     /// | dead | all services of the base |
     /// | `without_quorum` | those that are not up |
     /// | missing | none |
-    /// | short, excess, `below_floor` | all services of the base |
+    /// | short, excess | all services of the base |
     /// | duplicate | those that the base names more than once |
     /// | unknown, unavailable | the service of the replica |
     /// | `too_close` | the two closest |
@@ -331,10 +315,6 @@ impl fmt::Display for Breach {
                     name => write!(f, "in {level} {}", Shown(name))?,
                 }
                 write!(f, ", at most {cap} allowed, on {services}")
-            }
-            BrokenRule::BelowFloor { level, domain, floor } => {
-                let replicas = plural(*floor, "replica");
-                write!(f, "needs {replicas} in {level} {}, but is on {services}", Shown(domain))
             }
         }
     }

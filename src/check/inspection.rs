@@ -1,7 +1,5 @@
 //! The pass over the table, which finds breaches, loads, and how many domains can fail.
 
-use itertools::Itertools;
-
 use super::CheckOptions;
 use super::breach::{Breach, BreachKind, Breaches, BrokenRule, OverCap};
 use super::plain::{PassLimits, PlainCounts};
@@ -11,7 +9,7 @@ use super::tolerated::Tolerated;
 use super::wide::WideBases;
 use crate::cluster::{Base, CapRule, Level, Rules, ServiceIndex, Topology};
 use crate::mapping::PrefixMapping;
-use crate::placement::{DomainCaps, Floor, Floors, RuleCaps};
+use crate::placement::{DomainCaps, RuleCaps};
 use crate::util::MappingIndex;
 
 /// The service that a name in the mapping stands for. Known services come first, ascending by
@@ -164,11 +162,9 @@ impl<'a> Inspection<'a> {
 
     /// Inspects all bases.
     pub(super) fn run(mut self, caps: &DomainCaps) -> Findings {
-        self.caps = [&caps.by_rule[..], &caps.bare].concat();
-        self.caps.sort_by_key(|caps| caps.level);
-        self.find_bases_below(&caps.floors);
+        self.caps.clone_from(&caps.by_rule);
         let has_named_caps = Level::ALL.iter().any(|&level| self.topology.has_named_caps(level));
-        if has_named_caps || self.rules.is_spread() || !caps.bare.is_empty() {
+        if has_named_caps || self.rules.is_spread() {
             // These caps differ between domains, so a shape doesn't tell whether a base keeps them.
             // They get their own pass, and the main pass must not count their breaches again.
             self.find_crowded_bases();
@@ -191,48 +187,6 @@ impl<'a> Inspection<'a> {
         for base in spread.crowded {
             self.gather(mapping.row(base.index()));
             self.judge_caps(base, CapRule::AtMost, BreachKind::Crowded, BrokenRule::Crowded);
-        }
-    }
-
-    /// Finds the bases that have their replicas, all on available services, but too few in some domain. Any
-    /// other base has a breach that comes first, and its repair may reach the floor.
-    fn find_bases_below(&mut self, floors: &Floors) {
-        if floors.is_empty() {
-            return;
-        }
-        let Self { names, topology, peers, breaches, rules, .. } = self;
-        let place_of = |peer: &Peer| match *peer {
-            Peer::Known(service) if is_available(topology, service) => {
-                Some(topology.place(service).index())
-            }
-            _ => None,
-        };
-        let places: Vec<_> = peers.iter().map(place_of).collect();
-        for (base, row) in names.mapping.digits().bases().zip(names.mapping.rows()) {
-            if row.len() != usize::from(rules.replicas())
-                || row.iter().any(|name| places[name.index()].is_none())
-            {
-                continue;
-            }
-            let is_missed = |floor: &&Floor| {
-                let places = row.iter().filter_map(|name| places[name.index()]);
-                places.filter(|place| floor.places.contains(place)).count() < floor.least.into()
-            };
-            let Some(floor) = floors.all().iter().rev().find(is_missed) else { continue };
-            // A base that names a service twice is short.
-            if !row.iter().map(|name| places[name.index()]).all_unique() {
-                continue;
-            }
-            breaches.add(BreachKind::BelowFloor, || {
-                let domain = topology.domains(floor.level)[floor.domain].name().to_owned();
-                let rule =
-                    BrokenRule::BelowFloor { level: floor.level, domain, floor: floor.least };
-                Breach::new(
-                    base,
-                    names.list(row.iter().map(|name| peers[name.index()]).sorted()),
-                    rule,
-                )
-            });
         }
     }
 

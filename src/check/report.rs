@@ -309,8 +309,8 @@ impl CheckReport {
         faults.join(" and ")
     }
 
-    /// The number of bases that exceed a [bare cap](RulesInForce::bare_cap), because maximum loads or put
-    /// locks leave too little room. They can be valid, but are less safe than the cluster allows. A stated
+    /// The number of bases that exceed a [bare cap](RulesInForce::bare_cap), because maximum loads or closed
+    /// services leave too little room. They can be valid, but are less safe than the cluster allows. A stated
     /// cap has no tighter bare cap.
     ///
     /// # Examples

@@ -3,22 +3,17 @@
 use super::CheckOptions;
 use super::inspection::Inspection;
 use crate::cluster::Tolerance;
-use crate::placement::{Bounds, DomainCaps, Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
+use crate::placement::{DomainCaps, Excess, Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
 
-impl Bounds {
-    /// The bounds of a check in which some services count with their loads.
-    ///
-    /// Held replicas can leave a base no room for its floors, and only a plan finds out whether they do. So
-    /// such a check has none.
-    pub(crate) fn of_check(
-        held: &Held<'_>,
+impl Held<'_> {
+    /// The shares of a check in which these services count with their loads.
+    pub(crate) fn shares_of_check(
+        &self,
         rules: RulesInForce,
         tolerance: Tolerance,
-    ) -> Result<Self, Unsatisfiable> {
-        let plain =
-            Shares::under(held.topology, held.mapping.digits(), rules)?.tolerance(tolerance);
-        let shares = plain.choose(held, rules, None);
-        Ok(Self::new(held, if held.is_empty() { rules } else { rules.without_floors() }, shares))
+    ) -> Result<Shares, Unsatisfiable> {
+        let plain = Shares::under(self.topology, self.mapping.digits(), rules)?;
+        Ok(plain.tolerance(tolerance).choose(self, rules, None))
     }
 }
 
@@ -42,7 +37,7 @@ impl Shares {
             return self;
         }
         let by_loads = held.shares(&self, rules, ShareKind::Held);
-        // A bootstrap with a put lock is balanced by the loads alone.
+        // A bootstrap without the held services is balanced by the loads alone.
         if applies(&by_loads) {
             return by_loads;
         }
@@ -57,7 +52,10 @@ fn is_valid_and_balanced(held: &Held<'_>, rules: RulesInForce, shares: &Shares) 
     if !held.is_balanced(shares) {
         return false;
     }
-    let options = CheckOptions::new(rules.to_rules()).examples(0);
+    if rules.has_prices() && Excess::new(held.mapping, held.topology, rules).total > shares.excess {
+        return false;
+    }
+    let options = CheckOptions::new(rules.hard()).examples(0);
     let caps = DomainCaps::new(held.topology, options.rules, Some(shares));
     Inspection::new(held.mapping, held.topology, &options).run(&caps).breaches.is_empty()
 }

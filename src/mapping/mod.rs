@@ -5,7 +5,6 @@
 //! table. This file has the table and its invariants. Other files query and change it.
 
 // The order is that of the methods on the page of `PrefixMapping`.
-mod full_disks;
 mod implied;
 mod json;
 

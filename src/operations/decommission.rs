@@ -58,9 +58,7 @@ impl PrefixMapping {
             Strategy::FewestBases => place_greedily(task, survey, |load, _| load.cast_signed()),
             Strategy::MostAvailability => place_greedily(task, survey, load_above_band),
         };
-        let placer =
-            if options.strategy == Strategy::Optimal { Placer::Flow } else { Placer::Other };
-        self.plan_decommission(topology, services, (options, placer), solve)
+        self.plan_decommission(topology, services, options, solve)
     }
 
     /// Like [`PrefixMapping::decommission`], but a closure chooses the new service of each freed
@@ -99,10 +97,10 @@ impl PrefixMapping {
     ) -> Result<Plan, DecommissionError> {
         let solve =
             |task: &Task<'_>, survey: Survey<'_>| place_by_choice(task, survey, &mut choose);
-        self.plan_decommission(topology, services, (options, Placer::Other), solve)
+        self.plan_decommission(topology, services, options, solve)
     }
 
-    /// The decommission of services that are down, without the bases that have no room. Returns these too.
+    /// The decommission of services that are down, as far as there is room. Returns the bases that stay short too.
     #[cfg(feature = "review")]
     pub(crate) fn decommission_within_room(
         &self,
@@ -110,14 +108,17 @@ impl PrefixMapping {
         services: &[String],
         options: &DecommissionOptions,
     ) -> Option<(Plan, Vec<Base>)> {
-        if let Ok(plan) = self.decommission(topology, services, options) {
-            return Some((plan, Vec::new()));
-        }
-        let goal = Goal::Decommission { services: services.to_vec(), options: options.clone() };
-        let (task, without_room) = Task::within_room(self, topology, goal)?;
-        let solution = task.solve_decommission(task.survey());
-        let proof = task.prove(&solution);
-        Some((task.plan(solution.changes, Some(proof)), without_room))
+        let plan = match self.decommission(topology, services, options) {
+            Ok(plan) => plan,
+            Err(DecommissionError::NowhereToGo { .. }) => {
+                let goal =
+                    Goal::Decommission { services: services.to_vec(), options: options.clone() };
+                Task::repair(self, topology, &goal, None)?.repair_plan()
+            }
+            Err(_) => return None,
+        };
+        let without_room = plan.shortfall().map_or_default(|left| left.without_room.clone());
+        Some((plan, without_room))
     }
 
     /// Checks that a decommission is possible, lets `solve` place the freed replicas, and makes the
@@ -126,20 +127,18 @@ impl PrefixMapping {
         &self,
         topology: &Topology,
         services: impl IntoIterator<Item: AsRef<str>>,
-        (options, placer): (&DecommissionOptions, Placer),
+        options: &DecommissionOptions,
         solve: impl FnOnce(&Task<'_>, Survey<'_>) -> Result<Solution, DecommissionError>,
     ) -> Result<Plan, DecommissionError> {
         let services = services.into_iter().map(|name| name.as_ref().to_owned()).collect();
         let rules = self.rules_of_plan(options.rules).map_err(DecommissionError::from_rebalance)?;
-        let topology = &*self.limiting(topology);
-        let options = &DecommissionOptions { rules, ..options.clone() }
-            .drain(topology.to_close(&options.hold));
+        let options = &DecommissionOptions { rules, ..options.clone() };
         let goal = Goal::Decommission { services, options: options.clone() };
-        let mut task = self.decommission_task(topology, &goal, options)?;
-        let rules = task.bounds.rules;
-        if placer == Placer::Other && rules.has_floors() {
-            let loose = Task::fitting(self, topology, &goal, Some(rules.without_floors()));
-            task = loose.map_err(DecommissionError::from_rebalance)?;
+        let task = self.decommission_task(topology, &goal, options)?;
+        if task.lack_of_room.is_some() {
+            return task
+                .keeping_data(task.repair_plan())
+                .map_err(DecommissionError::from_rebalance);
         }
         let survey = survey_freed(&task, options)?;
         let solution = solve(&task, survey)?;
@@ -157,7 +156,7 @@ impl PrefixMapping {
         goal: &Goal,
         options: &DecommissionOptions,
     ) -> Result<Task<'a>, DecommissionError> {
-        let error = match Task::new(self, topology, goal.clone()) {
+        let error = match Task::repairing(self, topology, goal) {
             Ok(task) => return Ok(task),
             Err(error) => DecommissionError::from_rebalance(error),
         };
@@ -168,7 +167,7 @@ impl PrefixMapping {
             && let Some(needed_max_load) = proof.max_load
         {
             let raised = topology.with_max_loads_raised(needed_max_load);
-            if let Ok(task) = Task::new(self, &raised, goal.clone()) {
+            if let Ok(task) = Task::new(self, &raised, goal) {
                 survey_freed(&task, options)?;
             }
         }
@@ -176,12 +175,13 @@ impl PrefixMapping {
     }
 }
 
-/// What places the freed replicas.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Placer {
-    Flow,
-    /// It looks at one base at a time, so floors could leave a later one no room under the maximum loads.
-    Other,
+impl Task<'_> {
+    /// The plan of a decommission that lacks room, and only replaces replicas that are down.
+    fn repair_plan(&self) -> Plan {
+        let solution = self.solve_decommission(self.survey());
+        let proof = self.prove(&solution);
+        self.with_shortfall(self.plan(solution.changes, Some(proof)), 0)
+    }
 }
 
 /// Lets `choose` place one freed replica after another.

@@ -11,14 +11,14 @@ use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
 use crate::plan::order::MoveLimits;
 use crate::plan::{Plan, Shortfall};
-use crate::planner::{RebalanceError, Task};
+use crate::planner::{RebalanceError, Solved, Task};
 use crate::proof::Goal;
 
 impl PrefixMapping {
     /// Plans the fewest moves to a valid and balanced mapping, with a [proof](Plan::certificate).
     ///
-    /// With held services or bases, the plan minimizes exactly, in this order:
-    /// [broken rules](crate::reports::BreachKind), the distance of services from their bands, that
+    /// With holds, maximum loads or closed services, the plan minimizes exactly, in this order: missing replicas,
+    /// [broken rules](crate::reports::BreachKind), the [excess](crate::RulesInForce), the distance of services from their bands, that
     /// of domains, and moves. A [limit on moves](RebalanceOptions::max_moves) gives the first part of
     /// this plan.
     ///
@@ -34,14 +34,14 @@ impl PrefixMapping {
     /// [default caps](crate::Rules::in_force) loosen if they have to. If it will return,
     /// [hold](RebalanceOptions::hold) it.
     ///
-    /// A replica that is down is replaced if any service has room for it within the stated caps. If the
-    /// maximum loads don't allow the whole plan then, it repairs as many bases as fit, those with the fewest
-    /// replicas up first. Its goal holds the [other bases](Shortfall::without_room), and the services that are up
-    /// and drained or overloaded.
+    /// A replica that is down, unknown or absent is replaced if any service has room for it within the stated caps.
+    /// If the whole plan doesn't fit then, it only repairs: one replica at a time, for the bases with the fewest up.
+    /// A base that [stays short](Shortfall::without_room) loses all its dead peers if it changes. The goal holds the
+    /// services that are up and drained or overloaded.
     ///
     /// # Errors
     ///
-    /// [`RebalanceError`] if the topology can't satisfy the rules, or its maximum loads while no replica is down, if an
+    /// [`RebalanceError`] if the topology can't satisfy the rules, or its maximum loads while no replica is missing, if an
     /// option names an unknown service or has an ambiguous name, or if a service is both held and
     /// drained. Also if the plan would start [dead](RebalanceOptions::dead) or
     /// [missing](RebalanceOptions::missing) bases empty, until an option says what to do.
@@ -64,59 +64,53 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Plan, RebalanceError> {
-        let topology = &*self.limiting(topology);
         let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
-        let task = Task::repairing(self, topology, goal)?;
-        task.keeping_data(task.rebalance())
+        Task::repairing(self, topology, &goal)?.rebalance(MoveLimits::of(options))
     }
 }
 
 impl Task<'_> {
     /// Plans a rebalance within the limits on moves, with its proof.
-    pub(crate) fn rebalance(&self) -> Plan {
-        let Goal::Rebalance(options) = &self.goal else { unreachable!("the task is a rebalance") };
-        let survey = self.survey();
-        let keeps_caps = survey.broken.is_empty();
-        let limits = MoveLimits::of(options);
-        let solution = self.solve_per_base(survey, limits.per_base);
-        let proof = self.prove(&solution);
-        let plan = self.limited_plan(solution.changes, proof, limits, keeps_caps);
-
+    pub(crate) fn rebalance(self, limits: MoveLimits) -> Result<Plan, RebalanceError> {
+        let Solved { task, solution, keeps_caps } = self.solved(limits.per_base);
+        let proof = task.prove(&solution);
+        let plan = task.limited_plan(solution.changes, proof, limits, keeps_caps);
         let omitted_moves = solution.complete.map_or(0, |complete| complete.moves - plan.moves());
-        match self.shortfall(&plan, omitted_moves, options) {
-            Some(shortfall) => plan.with_shortfall(shortfall),
-            None => plan,
-        }
+        task.keeping_data(task.with_shortfall(plan, omitted_moves))
     }
 
-    /// The problems that a plan leaves; `None` if there are none. Without limits on moves, it would have
+    /// Adds the problems that a plan leaves, if there are any. Without limits on moves, it would have
     /// `omitted_moves` more.
-    fn shortfall(
-        &self,
-        plan: &Plan,
-        omitted_moves: usize,
-        options: &RebalanceOptions,
-    ) -> Option<Shortfall> {
-        // Without holds, a complete plan leaves no problems.
-        if omitted_moves == 0 && !self.may_miss_bands {
-            return None;
+    pub(super) fn with_shortfall(&self, plan: Plan, omitted_moves: usize) -> Plan {
+        // Without restrictions, a complete plan leaves no problems.
+        if omitted_moves == 0 && !self.may_miss_bands && self.lack_of_room.is_none() {
+            return plan;
         }
-
-        let after = self.mapping.apply(plan).expect("the plan is for this mapping");
-        let report = after.check_under(&self.topology, self.bounds.rules, options.tolerance);
+        let after = self.mapping.apply(&plan).expect("the plan is for this mapping");
+        let rules = plan.rules().unwrap_or(self.bounds.rules);
+        let report =
+            after.check_under(&self.topology, rules, self.goal.tolerance(), omitted_moves == 0);
         if report.is_clean() && self.lack_of_room.is_none() {
-            return None;
+            return plan;
         }
 
-        let without_room = self.lack_of_room.as_ref().map_or_default(|lack| lack.bases.clone());
-        let mut held_bases = options.hold_bases.clone();
+        let short =
+            self.bounds.short.0.keys().filter_map(|&base| self.mapping.digits().base(base.into()));
+        let without_room: Vec<_> = short.collect();
+        let mut held_bases = match &self.goal {
+            Goal::Rebalance(options) => options.hold_bases.clone(),
+            Goal::Decommission { .. } => Vec::new(),
+        };
         held_bases.retain(|base| without_room.binary_search(base).is_err());
-        Some(Shortfall {
+        let unsatisfiable = self.lack_of_room.as_ref().and_then(|lack| lack.proof.clone());
+        let held = plan.held().map(str::to_owned).collect();
+        plan.with_shortfall(Shortfall {
             report,
-            held: options.hold.clone(),
+            held,
             held_bases,
             without_room,
-            max_load: self.lack_of_room.as_ref().map(|lack| lack.max_load),
+            max_load: unsatisfiable.as_ref().and_then(|proof| proof.max_load),
+            unsatisfiable,
             moves: omitted_moves,
         })
     }

@@ -173,8 +173,7 @@ impl RebalanceOptions {
 
     /// Adds services to hold: they keep their replicas and get no new ones.
     ///
-    /// Services are named as in [`drain`](Self::drain). [Put-locked](crate::Service::is_put_locked)
-    /// services are always held, unless they are drained by name. Can be called several times: the
+    /// Services are named as in [`drain`](Self::drain). Can be called several times: the
     /// services accumulate. Defaults to none.
     ///
     /// A held service counts with the load that it has, and the other services share the rest.

@@ -2,8 +2,7 @@
 //!
 //! Most rules give all domains of a level the same cap. Those of named domains differ, and so do
 //! even caps, which follow from the shares. A share keeps all other caps, so an even cap is never
-//! above them. Under loosened default caps, some domains keep their bare cap, and others get a
-//! [floor](super::floors).
+//! above them. In a stored plan, some domains can have a [floor](super::floors).
 
 use super::floors::{Floor, Floors};
 use super::held::Held;
@@ -54,9 +53,6 @@ pub(crate) struct DomainCaps {
     /// The caps of each rule, coarsest levels first. A base that breaks one rule can still keep
     /// another: two replicas on the same site can be on different hosts.
     pub(crate) by_rule: Vec<RuleCaps>,
-    /// The bare caps of the domains that keep them, coarsest levels first. A base without room may exceed
-    /// these, and miss the floors.
-    pub(crate) bare: Vec<RuleCaps>,
     pub(crate) floors: Floors,
     /// The smallest cap of each domain, by level, if it *binds*. A cap binds if it is less than the
     /// number of replicas, and less than the caps of the coarser domains. Each service is in
@@ -77,7 +73,7 @@ impl DomainCaps {
             }
         }
         let binding = binding_caps(topology, rules, &by_rule);
-        Self { by_rule, bare: Vec::new(), floors: Floors::default(), binding }
+        Self { by_rule, floors: Floors::default(), binding }
     }
 
     /// Adds the bare caps and the floors that the shares call for.
@@ -89,6 +85,7 @@ impl DomainCaps {
     ) -> Self {
         let topology = held.topology;
         let mut floors = Vec::new();
+        let mut all = self.by_rule.clone();
         for (level, cap) in Level::ALL.into_iter().zip(rules.bare_caps()) {
             let Some(cap) = cap else { continue };
             let full = Ratio::whole(shares.bases * u64::from(cap));
@@ -99,39 +96,22 @@ impl DomainCaps {
             if most.contains(&NO_CAP) {
                 for (index, domain) in topology.domains(level).iter().enumerate() {
                     if shares[index] >= full && held.has_free_service(domain) {
-                        floors.push(Floor {
-                            level,
-                            domain: index,
-                            places: domain.members(),
-                            least: cap,
-                        });
+                        floors.push(Floor { places: domain.members(), least: cap });
                     }
                 }
             }
-            self.bare.push(RuleCaps { rule: CapRule::AtMost, level, most });
+            all.push(RuleCaps { rule: CapRule::AtMost, level, most });
         }
         floors.reverse();
         self.floors = Floors::new(floors, rules.replicas());
-        self.binding =
-            binding_caps(topology, rules.to_rules(), &[&self.by_rule[..], &self.bare].concat());
+        self.binding = binding_caps(topology, rules.to_rules(), &all);
         self
     }
 
-    /// The same floors with the even caps, which are never above the bare caps that domains keep.
-    pub(crate) fn even(&self, topology: &Topology, rules: Rules, shares: &Shares) -> Self {
-        Self {
-            floors: self.floors.clone(),
-            ..Self::new(topology, rules.spread(true), Some(shares))
-        }
-    }
-
-    /// The cap of a domain, if it binds.
+    /// The cap of a domain, if it binds. An unknown service has a number that no domain has.
     #[inline]
     pub(crate) fn binding(&self, level: Level, domain: usize) -> Option<u16> {
-        match self.binding[level.index()][domain] {
-            NO_CAP => None,
-            cap => Some(cap),
-        }
+        self.binding[level.index()].get(domain).copied().filter(|&cap| cap != NO_CAP)
     }
 
     /// All caps that bind: the exclusive domains, and then each level with higher caps, finest

@@ -1,8 +1,7 @@
 //! Default caps: the replicas of a base are as far apart as the cluster allows.
 //!
-//! Caps *fit* if all replicas have room under them. A free service has room for every base, or for
-//! its maximum load. A [fixed](Fixed) service has room for its load. In the *bare* cluster, each
-//! free service has room for every base, and so has each fixed one with replicas.
+//! Caps *fit* if all replicas have room under them in the *bare* cluster. There each free or closed service
+//! has room for every base, and so has each [fixed](Fixed) one with replicas. So no limit changes a default cap.
 //!
 //! A looser cap fits if a tighter one does, so each cap is found by bisection:
 //!
@@ -11,34 +10,36 @@
 //!    the most room to the finer levels.
 //! 2. For hosts, then racks, then sites: the level gets the tightest cap that still fits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::room::Room;
 use crate::cluster::{Digits, Level, Rules, ServiceIndex, Topology};
 
-/// Gives each level without a stated cap its default. Returns the bare caps too, if there are limits.
+/// Rules in which each level without a stated cap has its default.
+pub(super) struct DefaultCaps {
+    pub(super) rules: Rules,
+    /// Whether the limits leave room for all replicas under these caps.
+    pub(super) fit: bool,
+}
+
+/// The rules must have their [following caps](Rules::with_following_caps).
 pub(super) fn default_caps(
     rules: Rules,
     topology: &Topology,
     digits: Digits,
     fixed: &Fixed,
-) -> (Rules, [Option<u16>; 4]) {
-    let rules = rules.with_following_caps(topology);
+) -> DefaultCaps {
     if !rules.has_default_caps() {
-        return (rules, [None; 4]);
+        return DefaultCaps { rules, fit: true };
     }
     let bases = digits.count() as u64;
     let listed = (bases * u64::from(rules.replicas())).saturating_sub(fixed.unlisted);
-    let space = Space::new(topology, bases, |service| fixed.room(topology, service, bases));
-    let needs = fixed.room_of_rows(topology, rules.without_default_caps());
-    let fits = |rules| space.room(rules) >= listed && fixed.room_of_rows(topology, rules) == needs;
-    let within_limits = rules.tightest(fits);
-    if fixed.loads.is_empty() && fixed.rows.is_empty() && !topology.has_max_loads() {
-        return (within_limits, [None; 4]);
+    let bare = Space::new(topology, bases, |service| fixed.bare_room(topology, service, bases));
+    let rules = rules.tightest(|rules| bare.room(rules) >= listed);
+    if fixed.loads.is_empty() && !topology.has_max_loads() && !topology.has_closed_loads() {
+        return DefaultCaps { rules, fit: true };
     }
-    let space = Space::new(topology, bases, |service| fixed.bare_room(topology, service, bases));
-    let bare = rules.tightest(|rules| space.room(rules) >= listed);
-    (within_limits, Level::ALL.map(|level| bare.get_at_most(level)))
+    let limited = Space::new(topology, bases, |service| fixed.room(topology, service, bases));
+    DefaultCaps { rules, fit: limited.room(rules) >= listed }
 }
 
 impl Rules {
@@ -62,7 +63,7 @@ impl Rules {
     }
 
     /// Gives the levels without a stated cap theirs, by the two steps at the top of this file.
-    pub(super) fn tightest(self, fits: impl Fn(Self) -> bool) -> Self {
+    fn tightest(self, fits: impl Fn(Self) -> bool) -> Self {
         let open =
             Self::CAPPED_LEVELS.into_iter().filter(|&level| self.get_at_most(level).is_none());
         let spare = self.replicas() - self.quorum();
@@ -101,9 +102,6 @@ pub(crate) struct Fixed {
     pub(crate) loads: BTreeMap<ServiceIndex, u64>,
     /// The number of replicas that stay on names which the topology lacks.
     pub(crate) unlisted: u64,
-    /// The fixed replicas of each base that needs room by itself: one that a decommission frees, or one
-    /// with a replica that is down. `None` is a name that the topology lacks.
-    pub(crate) rows: BTreeSet<Vec<Option<ServiceIndex>>>,
 }
 
 impl Fixed {
@@ -119,38 +117,10 @@ impl Fixed {
         }
     }
 
-    /// The same in the bare cluster. An empty fixed service spreads no base, as if it were drained.
+    /// The same in the bare cluster. An empty held service spreads no base, as if it were drained.
     fn bare_room(&self, topology: &Topology, index: ServiceIndex, bases: u64) -> u64 {
-        if self.room(topology, index, bases) > 0 { bases } else { 0 }
-    }
-
-    /// The number of replicas that the rows can have together, if the free services complete them.
-    fn room_of_rows(&self, topology: &Topology, rules: Rules) -> u64 {
-        if self.rows.is_empty() {
-            return 0;
-        }
-        let services: Vec<_> = self.loads.keys().copied().collect();
-        let room = Room::new(&topology.drained(&services), rules);
-
-        // A fixed replica counts if each of its domains has room beyond that of the free services.
-        let adds_room = |service: ServiceIndex, counted: &[Option<ServiceIndex>]| {
-            Level::ALL.into_iter().all(|level| {
-                let domain = topology.domain_at(level, service);
-                let is_near = |other: &&ServiceIndex| topology.domain_at(level, **other) == domain;
-                let near = counted.iter().flatten().filter(is_near).count() as u64;
-                room.of(level, domain) + near < topology.caps(rules, level)(domain).into()
-            })
-        };
-        let of_row = |row: &Vec<Option<ServiceIndex>>| {
-            let mut counted = Vec::new();
-            for &replica in row {
-                if replica.is_none_or(|service| adds_room(service, &counted)) {
-                    counted.push(replica);
-                }
-            }
-            (counted.len() as u64 + room.total()).min(rules.replicas().into())
-        };
-        self.rows.iter().map(of_row).sum()
+        let counts = topology.at(index).is_closed() || self.room(topology, index, bases) > 0;
+        if counts { bases } else { 0 }
     }
 }
 

@@ -1,17 +1,8 @@
-//! Floors: the number of replicas that every base has to have in a domain.
+//! Floors: the number of replicas that every base has to have in a domain. Only stored plans have them, and
+//! only their proofs need them.
 //!
-//! If limits leave too little room under the [bare caps](super::RulesInForce::bare_cap), a domain whose
-//! share is within its bare cap keeps this cap. A domain whose share is above it gets this cap as its floor.
-//!
-//! # Why the excess is then the least
-//!
-//! Take a domain with the bare cap `c` and the load `L`, and `B` bases. At least `L - c * B` of its
-//! replicas exceed the cap. If `L >= c * B`, exactly so many do if and only if each base has at least `c`
-//! replicas there. If `L <= c * B`, none does if and only if each base has at most `c`. This holds for any
-//! number of replicas, and for each level by itself. So the floors and the caps describe the mappings whose
-//! excess is the least for their loads. The [shares](super::preferred_caps) are the loads with the least
-//! such bound, sites first. A bootstrap gives each base its share of each domain, rounded down or up, so a
-//! mapping with these floors, caps and loads exists.
+//! A domain whose share is within its [bare cap](super::RulesInForce::bare_cap) keeps this cap. A domain whose
+//! share is above it gets this cap as its floor.
 //!
 //! # Bases that aren't complete
 //!
@@ -19,7 +10,7 @@
 //! it, as if the base had them. A new replica takes a reserved place, or else needs room despite all of
 //! them. So a set of services is allowed exactly if a valid base can contain it. These sets form a matroid,
 //! since they are the sets that one flow can reach, in which each floor is a further source. So a greedy
-//! choice still finds the cheapest set, and shortest paths still find the fewest moves.
+//! choice still finds the cheapest set.
 //!
 //! Replicas that can't move may leave a base fewer free replicas than it has reserved places. It then fills
 //! as many of them as it can.
@@ -27,7 +18,6 @@
 use std::ops::Range;
 
 use super::tile::Tile;
-use crate::cluster::Level;
 use crate::util::{Limit, Place};
 
 /// The floors of one level add up to at most the replicas of a base, and three levels can have some.
@@ -43,12 +33,9 @@ pub(crate) struct Floors {
 
 /// The floor of one domain.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Floor {
-    pub(crate) level: Level,
-    /// The index of the domain in its level.
-    pub(crate) domain: usize,
-    pub(crate) places: Range<usize>,
-    pub(crate) least: u16,
+pub(super) struct Floor {
+    pub(super) places: Range<usize>,
+    pub(super) least: u16,
 }
 
 impl Floors {
@@ -64,13 +51,8 @@ impl Floors {
         self.floors.is_empty()
     }
 
-    /// The floors, the finest levels first.
-    pub(crate) fn all(&self) -> &[Floor] {
-        &self.floors
-    }
-
     /// The places that the floors reserve in a base with these services.
-    pub(crate) fn reserved(&self, row: &(impl Iterator<Item = Place> + Clone)) -> Reserved<'_> {
+    fn reserved(&self, row: &(impl Iterator<Item = Place> + Clone)) -> Reserved<'_> {
         let mut reserved = Reserved { floors: self, lacking: [0; MAX_FLOORS] };
         for (index, floor) in self.floors.iter().enumerate() {
             let taken = count_in(row, &floor.places) + reserved.within(&floor.places);
@@ -101,7 +83,7 @@ impl Floors {
 }
 
 /// The replicas that one base lacks for the floors.
-pub(crate) struct Reserved<'a> {
+struct Reserved<'a> {
     floors: &'a Floors,
     /// By floor. Those that the base lacks in finer domains don't count again.
     lacking: [u16; MAX_FLOORS],
@@ -109,25 +91,25 @@ pub(crate) struct Reserved<'a> {
 
 impl Reserved<'_> {
     /// The places of the domains that lack a replica, the finest first.
-    pub(crate) fn domains(&self) -> impl Iterator<Item = &Range<usize>> + Clone {
+    fn domains(&self) -> impl Iterator<Item = &Range<usize>> + Clone {
         let floors = self.floors.floors.iter().zip(&self.lacking);
         floors.filter(|(_, lacking)| **lacking > 0).map(|(floor, _)| &floor.places)
     }
 
     /// The number of reserved replicas in a domain.
-    pub(crate) fn within(&self, domain: &Range<usize>) -> usize {
+    fn within(&self, domain: &Range<usize>) -> usize {
         let floors = self.floors.floors.iter().zip(&self.lacking);
         let inside = floors.filter(|(floor, _)| is_within(&floor.places, domain));
         inside.map(|(_, &lacking)| usize::from(lacking)).sum()
     }
 
     /// Whether a base with so many `replicas` needs one that isn't reserved.
-    pub(crate) fn leaves_a_replica(&self, replicas: usize) -> bool {
+    fn leaves_a_replica(&self, replicas: usize) -> bool {
         replicas + self.within(&(0..usize::MAX)) < self.floors.replicas
     }
 }
 
-pub(crate) const fn is_within(inner: &Range<usize>, outer: &Range<usize>) -> bool {
+const fn is_within(inner: &Range<usize>, outer: &Range<usize>) -> bool {
     outer.start <= inner.start && inner.end <= outer.end
 }
 

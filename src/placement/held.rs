@@ -12,8 +12,8 @@ use super::in_force::RulesInForce;
 use super::preferred_caps::Supply;
 use super::room::Room;
 use super::share::{HeldShares, ShareKind, Shares, sum_by_domain};
-use crate::cluster::{Base, Domain, Level, Ratio, Rules, Service, ServiceIndex, Topology};
-use crate::mapping::{PrefixMapping, distinct};
+use crate::cluster::{Domain, Level, Ratio, Rules, Service, ServiceIndex, Topology};
+use crate::mapping::PrefixMapping;
 
 /// The held services of a cluster, and the loads of a mapping.
 #[derive(Debug)]
@@ -29,15 +29,32 @@ pub(crate) struct Held<'a> {
 }
 
 impl<'a> Held<'a> {
-    /// The services in `names` and the put-locked ones, except those that `leaving` names.
+    /// The services in `names`.
     pub(crate) fn new(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        names: &[String],
+    ) -> Self {
+        Self::except(mapping, topology, (names, Vec::new()), &[])
+    }
+
+    /// In a decommission, closed services give nothing away, so they count as held. The `leaving` ones don't.
+    pub(crate) fn of_decommission(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
         names: &[String],
         leaving: &[String],
     ) -> Self {
-        let selected = names.iter().flat_map(|name| topology.select(name));
-        let services = selected.chain(topology.put_locked()).collect();
+        Self::except(mapping, topology, (names, topology.closed().collect()), leaving)
+    }
+
+    fn except(
+        mapping: &'a PrefixMapping,
+        topology: &'a Topology,
+        (names, mut services): (&[String], Vec<ServiceIndex>),
+        leaving: &[String],
+    ) -> Self {
+        services.extend(names.iter().flat_map(|name| topology.select(name)));
         let mut held = Self { mapping, topology, services, loads: Vec::new(), unknown: 0 };
         if names.is_empty() && held.services.is_empty() {
             return held;
@@ -105,57 +122,9 @@ impl<'a> Held<'a> {
 
     /// [`Rules::in_force`], if these services count with their loads.
     pub(crate) fn rules_in_force(&self, rules: Rules) -> RulesInForce {
-        RulesInForce::new(rules, self.topology, self.mapping.digits(), &self.fixed())
-    }
-
-    /// The same for a rebalance, whose caps leave room for each replica that is down. It holds the `names`
-    /// of these services, and some bases.
-    pub(crate) fn rules_of_rebalance(
-        &self,
-        rules: Rules,
-        names: &[String],
-        held_bases: &[Base],
-    ) -> RulesInForce {
-        let mut fixed = self.fixed();
-        // Without holds, one base has room if all bases together have.
-        if !self.is_empty() && rules.has_default_caps() {
-            fixed.rows = self.rows_to_repair(names, held_bases);
-        }
-        RulesInForce::new(rules, self.topology, self.mapping.digits(), &fixed)
-    }
-
-    fn fixed(&self) -> Fixed {
         let loads = self.services.iter().map(|&service| (service, self.load(service))).collect();
-        Fixed { loads, unlisted: self.unknown, ..Fixed::default() }
-    }
-
-    /// The held replicas of each base in which a rebalance replaces a replica that is down or unknown.
-    fn rows_to_repair(
-        &self,
-        names: &[String],
-        held_bases: &[Base],
-    ) -> BTreeSet<Vec<Option<ServiceIndex>>> {
-        let topology = self.topology;
-        let (mapping, places) = self.mapping.located(topology);
-        let services: Vec<_> = places.iter().map(|&place| topology.index_at(place)).collect();
-        let is_held = |(name, service): (&str, &Option<ServiceIndex>)| match service {
-            Some(service) => self.has(*service),
-            None => names.iter().any(|held| held == name),
-        };
-        let is_held: Vec<_> = mapping.names().zip(&services).map(is_held).collect();
-        let is_up = topology.are_up(&places);
-        let is_lost: Vec<_> = is_up.iter().zip(&is_held).map(|(up, held)| !up && !held).collect();
-        if !is_lost.contains(&true) {
-            return BTreeSet::new();
-        }
-
-        let frozen: BTreeSet<_> = held_bases.iter().map(|base| base.index()).collect();
-        let held_replicas = |base| {
-            let held = distinct(mapping.row(base)).filter(|name| is_held[name.index()]);
-            held.map(|name| services[name.index()]).collect()
-        };
-        let short = mapping.name_loads(is_lost.into_iter()).marked;
-        short.into_iter().filter(|base| !frozen.contains(base)).map(held_replicas).collect()
+        let fixed = Fixed { loads, unlisted: self.unknown };
+        RulesInForce::new(rules, self.topology, self.mapping.digits(), &fixed)
     }
 
     /// Whether the loads of all services and domains are in their bands.
@@ -177,11 +146,11 @@ impl<'a> Held<'a> {
     pub(crate) fn shares(&self, plain: &Shares, rules: RulesInForce, kind: ShareKind) -> Shares {
         let free = self.topology.drained(&self.services);
         let held = Level::ALL.map(|level| self.loads_by_domain(level));
-        let room = Room::with_holds(&free, rules.to_rules(), self.bases(), held);
+        let room = Room::with_holds(&free, rules.hard(), self.bases(), held);
         // What the free services lack room for is no error: the planner says which bases it affects.
-        let replicas = self.rest(plain, rules.to_rules()).min(room.total());
+        let replicas = self.rest(plain, rules.hard()).min(room.total());
         let supply = Supply { topology: &free, bases: self.bases(), replicas };
-        let mut room = room.preferring_bare_caps(supply, rules);
+        let mut room = room.preferring_bare_caps(supply, rules).room;
 
         if kind == ShareKind::HeldAndCapped
             && let Some(unheld) = self.shares_after_hold(rules)
@@ -190,15 +159,16 @@ impl<'a> Held<'a> {
             // demand. The likeliest loss comes first.
             room = room.with_implied_loads(supply, rules);
             for level in [Level::Host, Level::Rack, Level::Site] {
-                let even_caps = unheld.even_caps(level, rules.to_rules());
-                let narrowed = room.preferring(supply, level, &even_caps);
+                let mut caps = [const { Vec::new() }; 4];
+                caps[level.index()] = unheld.even_caps(level, rules.hard());
+                let narrowed = room.preferring(supply, &caps);
                 if !narrowed.is_exceeded {
                     room = narrowed.room;
                 }
             }
         }
-        let services = fair_shares(&free, self.mapping.digits(), rules.to_rules(), &room, replicas);
-        self.with_held_loads(plain, rules.to_rules(), services, kind)
+        let services = fair_shares(&free, self.mapping.digits(), rules.hard(), &room, replicas);
+        self.with_held_loads(plain, rules.hard(), services, kind)
     }
 
     /// The plain shares once all held replicas are available again. Without these services, their

@@ -4,23 +4,22 @@ use std::fmt;
 
 use serde::Serialize;
 
-use super::default_caps::{Fixed, default_caps};
+use super::default_caps::{DefaultCaps, Fixed, default_caps};
 use crate::cluster::{AtMost, Digits, Level, Rules, RulesObject, Topology};
 use crate::util::padded;
 
 /// The rules that an operation applies to a cluster. Each level has its stated cap, or else its
 /// *default cap*.
 ///
-/// The *bare* cluster has no maximum loads, holds or put locks. Of the caps under which all replicas
+/// The *bare* cluster has no maximum loads, holds or closed services. Of the caps under which all replicas
 /// fit there, the default caps guarantee the most survived losses: of sites first, then of racks, then
 /// of hosts. Among these, hosts get the smallest cap, then racks, then sites. With three replicas, a
 /// level with three or more domains gets the cap 1, one with two gets 2, and one with a single domain
 /// gets 3, which means none. A level that divides no domain follows a cap that is stated above it.
 ///
-/// Maximum loads, holds and put locks can leave too little room under these [bare caps](Self::bare_cap).
-/// The [caps](Self::cap) are then looser, but only the replicas that lack room exceed the bare caps: a
-/// domain whose [share](crate::reports::Shares) is within its bare cap keeps this cap. A domain whose share
-/// is above it has this cap as its *floor*, which every base has to reach there.
+/// Such limits can leave too little room under these [bare caps](Self::bare_cap). Bases then exceed them as
+/// little as possible, and the [caps](Self::cap) say how far. The *excess* counts the k-th replica above a bare
+/// cap k times, in each site, rack and host.
 ///
 /// [`Rules::in_force`] makes them, and [`Plan::rules`](crate::Plan::rules) and
 /// [`CheckReport::rules`](crate::CheckReport::rules) have them. They print and serialize as
@@ -47,87 +46,84 @@ use crate::util::padded;
 pub struct RulesInForce {
     /// They state the cap of each level.
     rules: Rules,
-    /// By level: the bare cap, if it is tighter.
+    /// By level: the default cap, if bases may exceed it.
     bare_caps: [Option<u16>; 4],
-    /// Whether the bare caps bind as floors and caps of single domains. Otherwise only the shares keep them.
-    has_floors: bool,
+    excess: ExcessRule,
 }
 
-impl Rules {
-    /// The rules that are in force on a cluster. Only available services count, within their maximum
-    /// loads. If no caps fit, the levels get none.
-    ///
-    /// This method knows no mapping, and so no held loads:
-    /// [`PrefixMapping::rules_in_force`](crate::PrefixMapping::rules_in_force) does.
-    ///
-    /// # Examples
-    ///
-    /// One site has three racks. Without one of them, a rack needs two replicas of a base:
-    ///
-    /// ```
-    #[doc = crate::util::example!(racks)]
-    ///
-    /// let rules = Rules::new(3)?;
-    /// let caps = |cluster| Level::ALL.map(|level| rules.in_force(cluster, Digits::MAX).cap(level));
-    /// assert_eq!(caps(&cluster), [3, 1, 1, 1]);
-    /// assert_eq!(caps(&cluster.with_down_named(["rack3"])?), [3, 2, 1, 1]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub fn in_force(self, topology: &Topology, digits: Digits) -> RulesInForce {
-        RulesInForce::new(self, topology, digits, &Fixed::default())
-    }
+/// What limits the replicas above the bare caps.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum ExcessRule {
+    /// Each has a price.
+    Prices,
+    /// Only in stored plans: the shares keep the bare caps, level by level.
+    Shares,
+    /// The same with [floors](super::floors).
+    Floors,
 }
 
 impl RulesInForce {
-    /// The rules in force if some services get no replicas.
+    /// The rules in force if some services get no replicas. They have prices if the default caps leave too
+    /// little room for all replicas together.
     pub(crate) fn new(rules: Rules, topology: &Topology, digits: Digits, fixed: &Fixed) -> Self {
-        let (rules, bare_caps) = default_caps(rules, topology, digits, fixed);
-        Self::stated(rules).with_bare_caps(bare_caps)
+        let given = rules.with_following_caps(topology);
+        let DefaultCaps { rules, fit } = default_caps(given, topology, digits, fixed);
+        if fit { Self::stated(rules) } else { Self::stated(rules).with_prices(given, topology) }
     }
 
-    /// The tightest default caps that `fits` accepts, with the same bare caps. `given` are the rules from
-    /// which these are derived.
-    pub(crate) fn loosened(
-        self,
-        given: Rules,
-        topology: &Topology,
-        fits: impl Fn(Self) -> bool,
-    ) -> Self {
-        let bare_caps = Level::ALL.map(|level| Some(self.bare_cap(level)));
-        let in_force = |rules| Self::stated(rules).with_bare_caps(bare_caps);
-        in_force(given.with_following_caps(topology).tightest(|rules| fits(in_force(rules))))
+    /// Lets bases exceed the default caps at a price. `given` are the rules from which these are derived.
+    pub(crate) fn with_prices(self, given: Rules, topology: &Topology) -> Self {
+        let stated = given.with_following_caps(topology);
+        let bare = self.bare().unwrap_or(self.rules);
+        let priced = |level| bare.get_at_most(level).filter(|&cap| cap < stated.most_in(level));
+        let priced = Self::stated(bare).with_bare_caps(Level::ALL.map(priced), ExcessRule::Prices);
+        Self { rules: priced.hard(), ..priced }
     }
 
     /// Rules of which nothing is derived, such as those of a stored plan: a level without a cap has none.
     pub(crate) fn stated(rules: Rules) -> Self {
-        Self {
-            rules: rules.without_default_caps().pinned(),
-            bare_caps: [None; 4],
-            has_floors: false,
-        }
+        let rules = rules.without_default_caps().pinned();
+        Self { rules, bare_caps: [None; 4], excess: ExcessRule::Prices }
     }
 
-    /// Sets the bare caps, as far as they are tighter than the caps. They bind as floors.
-    pub(crate) fn with_bare_caps(mut self, mut caps: [Option<u16>; 4]) -> Self {
-        for level in Level::ALL {
-            caps[level.index()].take_if(|cap| *cap >= self.rules.most_in(level));
+    pub(crate) const fn with_bare_caps(
+        self,
+        bare_caps: [Option<u16>; 4],
+        excess: ExcessRule,
+    ) -> Self {
+        Self { bare_caps, excess, ..self }
+    }
+
+    /// With prices, lowers the caps to the `most` replicas that a base has in a domain of each level.
+    pub(crate) fn reaching(mut self, most: [u16; 4]) -> Self {
+        for (level, cap) in self.priced_caps() {
+            let reached = most[level.index()].min(self.replicas()).max(cap);
+            self.rules = self.rules.with_cap(level, reached);
         }
-        self.bare_caps = caps;
-        self.has_floors = self.is_loosened();
         self
     }
 
-    /// The same rules, if only the shares keep the bare caps.
-    pub(crate) const fn without_floors(self) -> Self {
-        Self { has_floors: false, ..self }
+    /// The rules that no plan breaks at any price.
+    pub(crate) fn hard(self) -> Rules {
+        self.priced_caps()
+            .fold(self.rules, |rules, (level, _)| rules.with_cap(level, self.replicas()))
     }
 
-    pub(crate) const fn has_floors(self) -> bool {
-        self.has_floors
+    /// The default caps that bases may exceed at a price, coarsest first.
+    pub(crate) fn priced_caps(self) -> impl DoubleEndedIterator<Item = (Level, u16)> {
+        let caps = Level::ALL.into_iter().zip(self.bare_caps).filter(move |_| self.has_prices());
+        caps.filter_map(|(level, cap)| Some((level, cap?)))
     }
 
-    /// By level: the bare cap, if a limit has loosened it.
+    pub(crate) fn has_prices(self) -> bool {
+        self.is_loosened() && self.excess == ExcessRule::Prices
+    }
+
+    pub(crate) fn has_floors(self) -> bool {
+        self.excess == ExcessRule::Floors
+    }
+
+    /// By level: the bare cap, if bases may exceed it.
     pub(crate) const fn bare_caps(self) -> [Option<u16>; 4] {
         self.bare_caps
     }
@@ -173,7 +169,7 @@ impl RulesInForce {
         self.rules.stated_cap(level)
     }
 
-    /// The cap that a level has without maximum loads, holds and put locks. It is at most its
+    /// The cap that a level has without maximum loads, holds and closed services. It is at most its
     /// [cap](Self::cap).
     #[must_use]
     pub const fn bare_cap(self, level: Level) -> u16 {

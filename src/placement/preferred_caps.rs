@@ -5,16 +5,16 @@
 //!
 //! # The method
 //!
-//! At *step* 0, the domains of the level take what their preferred caps allow. At each further step,
-//! they take one more replica of each base. So no base gets a third replica in a domain while a second
-//! one has room somewhere. The *demand* of a coarser domain at a step is that of its parts, within its
-//! own bounds.
+//! The k-th replica of a base above a cap has the price k. So a domain takes what its cap allows for free, and one
+//! more replica of each base at each further price. The prices of nested domains add up. The *demand* of a domain
+//! at a *step* is the load that it takes if no replica pays more, within its own bounds.
 //!
 //! From the root down, the parts of a domain get the first step at which their demand covers what the
 //! domain may hold. Each part then has to hold its demand at the step before, and may hold that at this
 //! step. This is the greedy solution of a convex problem on a tree: loads exceed the caps as little as
 //! possible exactly if they are within these bounds. The [filling](super::filling) takes the fairest.
 
+use std::mem;
 use std::ops::Range;
 
 use super::in_force::RulesInForce;
@@ -38,18 +38,27 @@ pub(super) struct Narrowed {
     pub(super) room: Room,
     /// Whether a free replica has to exceed them.
     pub(super) is_exceeded: bool,
+    /// The least total price of the free replicas, in a room without least loads.
+    pub(super) excess: u64,
 }
 
+/// The preferred cap of each domain, by level. Empty for a level without such caps.
+type PreferredCaps = [Vec<u16>; 4];
+
 impl Room {
-    /// The room in which only the replicas that lack room exceed the bare caps. Sites come first, as
-    /// for the default caps.
-    pub(super) fn preferring_bare_caps(mut self, supply: Supply<'_>, rules: RulesInForce) -> Self {
+    /// The room in which the bare caps have the least excess.
+    pub(super) fn preferring_bare_caps(self, supply: Supply<'_>, rules: RulesInForce) -> Narrowed {
+        let mut narrowed = Narrowed { room: self, is_exceeded: false, excess: 0 };
+        let mut caps = PreferredCaps::default();
         for (level, cap) in Level::ALL.into_iter().zip(rules.bare_caps()) {
             let Some(cap) = cap else { continue };
-            let caps = vec![cap; supply.topology.domains(level).len()];
-            self = self.preferring(supply, level, &caps).room;
+            caps[level.index()] = vec![cap; supply.topology.domains(level).len()];
+            // A stored plan without prices has its shares level by level.
+            if !rules.has_prices() {
+                narrowed = narrowed.room.preferring(supply, &mem::take(&mut caps));
+            }
         }
-        self
+        if rules.has_prices() { narrowed.room.preferring(supply, &caps) } else { narrowed }
     }
 
     /// The same room, in which a domain has to take what the others around it can't. Only the domains down
@@ -74,39 +83,56 @@ impl Room {
         self
     }
 
-    /// Narrows the room to the loads that exceed the `caps` of the domains of a level least.
-    pub(super) fn preferring(&self, supply: Supply<'_>, level: Level, caps: &[u16]) -> Narrowed {
-        let allowed = |step: u64, domain: usize| {
-            (supply.bases * (u64::from(caps[domain]) + step))
-                .saturating_sub(self.held(level, domain))
-        };
-        let mut search = Search {
-            topology: supply.topology,
-            level,
-            demands: vec![self.demand(supply.topology, level, |_| 0)],
-            narrowed: Narrowed { room: self.clone(), is_exceeded: false },
-        };
-        for step in 0.. {
-            search.demands.push(self.demand(supply.topology, level, |at| allowed(step, at)));
-            if (0..caps.len()).all(|domain| allowed(step, domain) >= self.of(level, domain)) {
-                break;
-            }
+    /// Narrows the room to the loads that exceed some caps least.
+    pub(super) fn preferring(&self, supply: Supply<'_>, caps: &PreferredCaps) -> Narrowed {
+        let topology = supply.topology;
+        let is_capped = |level: &Level| !caps[level.index()].is_empty();
+        let level = Level::ALL.into_iter().rfind(is_capped).unwrap_or(Level::Site);
+        let narrowed = Narrowed { room: self.clone(), is_exceeded: false, excess: 0 };
+        let mut search = Search { topology, level, demands: Vec::new(), narrowed };
+        let room = self.demand(topology, level, |_, _, of_parts| of_parts.unwrap_or(u64::MAX));
+        search.demands.push(self.demand(topology, level, |_, _, of_parts| of_parts.unwrap_or(0)));
+
+        while search.demands.len() == 1 || search.demands.last() != Some(&room) {
+            let step = search.demands.len() - 1;
+            let wanted = |at: Level, domain: usize, of_parts: Option<u64>| {
+                let of_parts = of_parts.unwrap_or(u64::MAX);
+                let Some(&cap) = caps[at.index()].get(domain) else { return of_parts };
+                let allowed = |price: usize| {
+                    (supply.bases * (u64::from(cap) + price as u64))
+                        .saturating_sub(self.held(at, domain))
+                };
+                // The domain takes a part of the price, and leaves the rest to its parts.
+                let at_price =
+                    |price| allowed(price).min(search.of_parts(at, domain, step - price));
+                (1..=step).map(at_price).fold(allowed(0).min(of_parts), u64::max)
+            };
+            let demand = self.demand(topology, level, wanted);
+            search.demands.push(demand);
         }
-        search.divide(Level::Site, 0..supply.topology.domains(Level::Site).len(), supply.replicas);
+
+        let unplaced = |demand: &Demand| supply.replicas.saturating_sub(demand[0].iter().sum());
+        search.narrowed.excess = search.demands[1..].iter().map(unplaced).sum();
+        search.divide(Level::Site, 0..topology.domains(Level::Site).len(), supply.replicas);
         search.narrowed
     }
 
-    /// The demand of the domains down to a level, if each of that level takes what it is `allowed`.
-    fn demand(&self, topology: &Topology, finest: Level, allowed: impl Fn(usize) -> u64) -> Demand {
+    /// The demand of the domains down to a level. `wanted` gets a domain, and the demand of its parts unless it is of
+    /// that level.
+    fn demand(
+        &self,
+        topology: &Topology,
+        finest: Level,
+        wanted: impl Fn(Level, usize, Option<u64>) -> u64,
+    ) -> Demand {
         let mut demand = Demand::default();
         for &level in Level::ALL[..=finest.index()].iter().rev() {
             let of_domain = |(index, domain)| {
-                let wanted = if level == finest {
-                    allowed(index)
-                } else {
-                    demand[level.index() + 1][topology.parts(domain)].iter().sum()
-                };
-                wanted.min(self.of(level, index)).max(self.least(level, index))
+                let of_parts = (level < finest)
+                    .then(|| demand[level.index() + 1][topology.parts(domain)].iter().sum());
+                wanted(level, index, of_parts)
+                    .min(self.of(level, index))
+                    .max(self.least(level, index))
             };
             let of_level = topology.domains(level).iter().enumerate().map(of_domain).collect();
             demand[level.index()] = of_level;
@@ -125,6 +151,15 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
+    /// The demand of the parts of a domain at a step. The parts of the finest level have no prices.
+    fn of_parts(&self, level: Level, domain: usize, step: usize) -> u64 {
+        if level == self.level {
+            return u64::MAX;
+        }
+        let parts = self.topology.parts(&self.topology.domains(level)[domain]);
+        self.demands[step + 1][level.index() + 1][parts].iter().sum()
+    }
+
     /// Sets the bounds of the parts of a domain that holds at most `replicas`, and those of their parts.
     fn divide(&mut self, level: Level, parts: Range<usize>, replicas: u64) {
         let is_short =

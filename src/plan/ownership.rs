@@ -178,9 +178,8 @@ impl ReplicaCounts {
         let is_raised = |usual: usize| longest > usual.max(ruled.unwrap_or(0)) + 1;
         Self {
             ruled,
-            is_exact: plan
-                .goal()
-                .is_some_and(|goal| !goal.limits_moves() && !goal.may_miss_bands()),
+            is_exact: !plan.settings.may_leave_bases_short()
+                && plan.goal().is_some_and(|goal| !goal.limits_moves() && !goal.may_miss_bands()),
             highest: usual.map(|usual| if is_raised(usual) { longest } else { usual }),
         }
     }

@@ -288,7 +288,8 @@ impl Plan {
         now: &PrefixMapping,
     ) -> bool {
         let Some(goal @ Goal::Rebalance(options)) = self.goal() else { return false };
-        if !goal.limits_moves() && options.get_hold().is_empty() {
+        let is_restricted = self.settings.may_leave_bases_short();
+        if !goal.limits_moves() && options.get_hold().is_empty() && !is_restricted {
             return false;
         }
         let mut has_gained = vec![false; self.digits.count()];

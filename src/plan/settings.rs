@@ -1,14 +1,16 @@
-//! What a plan knows about its topology beyond a list of services: weights, maximum loads, and the caps
-//! in force. Its shares and its proof depend on them.
+//! What a plan knows about its topology beyond a list of services: weights, maximum loads, closed services,
+//! and the caps in force. Its shares and its proof depend on them.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::num::{NonZeroU16, NonZeroU32};
 
 use super::Plan;
 use crate::cluster::{Service, Topology};
-use crate::placement::{Bounds, RulesInForce, ShareKind};
+use crate::mapping::PrefixMapping;
+use crate::placement::{Bounds, RulesInForce, ShareKind, ShortBases, Unsatisfiable};
+use crate::proof::Goal;
 use crate::util::{Brief, debug_struct};
 
 /// The settings of the topology that a plan was made for.
@@ -19,6 +21,11 @@ pub(crate) struct Settings {
     pub(super) weights: BTreeMap<Box<str>, NonZeroU16>,
     /// By address.
     pub(super) max_loads: BTreeMap<Box<str>, NonZeroU32>,
+    /// The closed services by address, each with the load that limits its share.
+    pub(super) closed: BTreeMap<Box<str>, Option<u32>>,
+    /// The addresses of the nearly full disks that a maximum load opens.
+    pub(super) opened: BTreeSet<Box<str>>,
+    pub(super) short: ShortBases,
     /// By the name of the domain.
     pub(super) caps: BTreeMap<Box<str>, NonZeroU16>,
     pub(super) shares: ShareKind,
@@ -30,7 +37,7 @@ impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Settings {
             weights: Brief(weights), max_loads: Brief(max_loads), caps: Brief(caps),
-            shares, rules,
+            closed: Brief(closed), opened: Brief(opened), short: Brief(&short.0), shares, rules,
         }}
     }
 }
@@ -39,12 +46,18 @@ impl Settings {
     pub(super) const NONE: Self = Self {
         weights: BTreeMap::new(),
         max_loads: BTreeMap::new(),
+        closed: BTreeMap::new(),
+        opened: BTreeSet::new(),
+        short: ShortBases::NONE,
         caps: BTreeMap::new(),
         shares: ShareKind::Plain,
         rules: None,
     };
 
-    pub(crate) fn of(topology: &Topology, bounds: &Bounds) -> Self {
+    /// `rules` are those of the bounds, with the caps that the plan reaches.
+    pub(crate) fn of(topology: &Topology, bounds: &Bounds, rules: RulesInForce) -> Self {
+        let closed = topology.closed().map(|service| topology.at(service));
+        let opened = topology.services().iter().filter(|service| service.is_opened());
         let has_weights = topology.has_weights();
         let weight_entry = |service: &Service| {
             let is_listed = has_weights && service.weight() > NonZeroU16::MIN;
@@ -58,8 +71,32 @@ impl Settings {
             weights: topology.services().iter().filter_map(weight_entry).collect(),
             max_loads: topology.services().iter().filter_map(max_load_entry).collect(),
             caps: topology.at_most().map(|(name, cap)| (name.into(), cap)).collect(),
+            closed: closed.map(|service| (service.address().into(), service.closed_at())).collect(),
+            opened: opened.map(|service| service.address().into()).collect(),
+            short: bounds.short.clone(),
             shares: bounds.shares.kind(),
-            rules: Some(bounds.rules),
+            rules: Some(rules),
+        }
+    }
+
+    pub(super) fn may_leave_bases_short(&self) -> bool {
+        !self.closed.is_empty() || !self.short.is_empty()
+    }
+
+    /// The service with the limits that it had at the time of the plan.
+    fn limit(&self, service: Service) -> Service {
+        let address = service.address();
+        let max_load = self.max_loads.get(address).copied();
+        match self.closed.get(address).copied() {
+            Some(load) if service.is_closed() => {
+                service.with_common_max_load(max_load).with_closed_at(load)
+            }
+            Some(load) => {
+                service.with_put_locked(true).with_max_load(max_load).with_closed_at(load)
+            }
+            None if self.opened.contains(address) => service.with_max_load(max_load),
+            // With the score 0, the service was unavailable then.
+            None => service.with_free_space(Service::LOW_SPACE).with_max_load(max_load),
         }
     }
 
@@ -73,6 +110,22 @@ impl Plan {
     #[must_use]
     pub const fn rules(&self) -> Option<RulesInForce> {
         self.settings.rules
+    }
+
+    /// The bounds that the plan was made for. `goal` is its own, and `topology` its [target](Plan::target).
+    pub(super) fn bounds(
+        &self,
+        goal: &Goal,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+    ) -> Result<Bounds, Unsatisfiable> {
+        let Settings { rules, short, shares, .. } = &self.settings;
+        goal.bounds(
+            mapping,
+            topology,
+            (rules.expect("a plan with a goal has rules"), short),
+            Some(*shares),
+        )
     }
 
     /// Returns the topology on which to check the mapping after the plan.
@@ -111,7 +164,8 @@ impl Plan {
     /// other topology keeps its weights, and [`Plan::verify`] rejects it if they differ from those
     /// of the plan. Exception: a service without a weight of its own can have that of a service
     /// that the plan empties, as after a replacement. Maximum loads and caps of single domains are
-    /// rules, so those of a plan with a goal always replace those of the topology.
+    /// rules, so those of a plan with a goal always replace those of the topology. Exactly the disks that were
+    /// nearly full at the time of the plan count as such.
     ///
     /// [`Plan::verify`] and [`Plan::target`] call this method themselves.
     ///
@@ -149,15 +203,14 @@ impl Plan {
             return topology;
         }
 
-        let Settings { max_loads, caps, .. } = &self.settings;
-        if !max_loads.is_empty() || topology.has_max_loads() || !topology.without_limit().is_empty()
+        let Settings { max_loads, closed, caps, .. } = &self.settings;
+        if !max_loads.is_empty()
+            || !closed.is_empty()
+            || topology.has_max_loads()
+            || topology.has_closed()
         {
-            let set_max_load = |service: Service| {
-                let max_load = max_loads.get(service.address()).copied();
-                // The plan has the limits of the disks that were full at its time.
-                service.with_max_load(max_load).with_free_space(Service::LOW_SPACE)
-            };
-            topology = Cow::Owned(topology.with_each(topology.by_location(), set_max_load));
+            let limit = |service| self.settings.limit(service);
+            topology = Cow::Owned(topology.with_each(topology.by_location(), limit));
         }
         if caps != topology.named_caps() {
             topology = Cow::Owned(topology.into_owned().with_named_caps(caps.clone()));

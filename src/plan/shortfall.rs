@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::check::CheckReport;
 use crate::cluster::Base;
+use crate::placement::Unsatisfiable;
 use crate::util::{Brief, Shown, debug_struct, first_few, plural};
 
 /// The maximum number of held services that the text names.
@@ -14,7 +15,7 @@ const MAX_NAMED_SERVICES: usize = 3;
 /// The problems that a plan leaves because of its restrictions.
 ///
 /// Prints as one line, with the reasons. Serializes as an object with the keys `report`, `held`,
-/// `held_bases` and `moves`, and with `without_room` and `max_load` unless they are empty.
+/// `held_bases` and `moves`, and with `without_room`, `unsatisfiable` and `max_load` unless they are empty.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Shortfall {
@@ -26,9 +27,12 @@ pub struct Shortfall {
     pub held: Vec<String>,
     /// The held bases; ascending.
     pub held_bases: Vec<Base>,
-    /// The bases that stay as they are, since the maximum loads leave them no room; ascending.
+    /// The bases that stay short of replicas, since the cluster has no room for them; ascending.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub without_room: Vec<Base>,
+    /// Why the plan only repairs, if the rest doesn't fit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unsatisfiable: Option<Unsatisfiable>,
     /// If the maximum loads allow only a repair: the smallest maximum with which the plan does everything.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_load: Option<u64>,
@@ -41,7 +45,7 @@ impl fmt::Debug for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shortfall {
             report, held: Brief(held), held_bases: Brief(held_bases),
-            without_room: Brief(without_room), max_load, moves,
+            without_room: Brief(without_room), unsatisfiable, max_load, moves,
         }}
     }
 }
@@ -53,13 +57,15 @@ impl Shortfall {
         if !self.held.is_empty() {
             let services_are = count_with_verb(self.held.len(), "service");
             let names = first_few(self.held.iter().map(|name| Shown(name)), MAX_NAMED_SERVICES);
-            reasons.push(format!("{services_are} held or put-locked ({names})"));
+            reasons.push(format!("{services_are} held ({names})"));
         }
         if !self.held_bases.is_empty() {
             reasons.push(format!("{} held", count_with_verb(self.held_bases.len(), "base")));
         }
         if let Some(needed) = self.max_load {
             reasons.push(format!("the smallest maximum load that repairs all is {needed}"));
+        } else if let Some(proof) = &self.unsatisfiable {
+            reasons.push(proof.to_string());
         }
         if self.moves > 0 {
             reasons.push(format!("at least {} needed", count_with_verb(self.moves, "more move")));

@@ -11,7 +11,7 @@
 use std::cmp::{Ordering, Reverse};
 
 use crate::cluster::{CapRule, Level, Service, Topology};
-use crate::placement::{Bounds, DomainCaps, Floors, Tile};
+use crate::placement::{Bounds, DomainCaps, RulesInForce, Tile};
 use crate::util::{Place, TaskIndex};
 
 /// A domain, as an interval of places with a cap.
@@ -47,10 +47,6 @@ impl CappedDomain {
     /// Its first place, and the one after its last.
     pub(crate) const fn interval(self) -> (Place, u16) {
         (self.first, self.end)
-    }
-
-    pub(crate) const fn tile(self) -> Tile {
-        Tile { places: self.first.index()..self.end as usize, most: self.cap }
     }
 
     /// The number of these places in the domain.
@@ -139,12 +135,12 @@ pub(crate) struct Caps {
     pub(crate) tiers: Vec<Tier>,
     /// The caps of every rule, finest domains first.
     pub(crate) by_rule: Vec<RuleTier>,
-    /// Whether the `tiers` have bare caps, which `by_rule` lacks.
-    pub(crate) has_bare_tiers: bool,
-    /// Like the bare caps, they bind only a base that has room for them.
-    pub(crate) floors: Floors,
+    /// The default caps that a base may exceed at a price, coarsest domains first. Empty in most plans.
+    pub(crate) prices: Vec<Tier>,
     /// Whether each service may receive replicas.
     pub(crate) open_flags: Vec<bool>,
+    /// The closed services that may give replicas away, ascending. A base can return to them.
+    pub(crate) closed: Vec<Place>,
     /// Whether each service is up.
     up: Vec<bool>,
     /// The domains of the [`Topology::traffic_level`], without caps.
@@ -170,8 +166,57 @@ impl Caps {
         let site_tiles = site_domains.map(|site| Tile { places: site.members(), most: u16::MAX });
         let sites = Tier::new(site_tiles, num_places);
         let up = topology.by_place().map(Service::is_up).collect();
-        let has_bare_tiers = !caps.bare.is_empty();
-        Self { tiers, by_rule, has_bare_tiers, floors: caps.floors.clone(), open_flags, up, sites }
+        Self { tiers, by_rule, prices: Vec::new(), open_flags, closed: Vec::new(), up, sites }
+    }
+
+    /// Adds the prices of some rules.
+    pub(crate) fn with_prices(self, topology: &Topology, rules: RulesInForce) -> Self {
+        let tier = |(level, most)| {
+            let tiles = topology
+                .domains(level)
+                .iter()
+                .map(|domain| Tile { places: domain.members(), most });
+            Tier::new(tiles, self.places())
+        };
+        Self { prices: rules.priced_caps().map(tier).collect(), ..self }
+    }
+
+    pub(crate) fn without_prices(self) -> Self {
+        Self { prices: Vec::new(), ..self }
+    }
+
+    /// By place: whether the flow decides on the load of the service.
+    pub(crate) fn taking_part(&self) -> Vec<bool> {
+        let mut flags = self.open_flags.clone();
+        for closed in &self.closed {
+            flags[closed.index()] = true;
+        }
+        flags
+    }
+
+    /// The excess that a replica at `place` adds to a base with replicas at `others`.
+    pub(crate) fn price(
+        &self,
+        others: &(impl Iterator<Item = Place> + Clone),
+        place: Place,
+    ) -> usize {
+        let around = self.prices.iter().filter_map(|tier| tier.around(place));
+        around
+            .map(|domain| (domain.count(others.clone()) + 1).saturating_sub(domain.cap.into()))
+            .sum()
+    }
+
+    /// Whether a row has no more excess with a replica at `to` in place of the one at `from`.
+    #[inline]
+    pub(crate) fn adds_no_excess(&self, row: &[Place], from: Place, to: Place) -> bool {
+        self.prices.is_empty() || self.costs_no_more(row, from, to)
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn costs_no_more(&self, row: &[Place], from: Place, to: Place) -> bool {
+        let others = row.iter().copied().filter(|&place| place != from);
+        self.price(&others, to) <= self.price(&others, from)
     }
 
     /// Whether a service is up. False for an unknown service.
@@ -213,29 +258,23 @@ impl Caps {
         Place::all(self.places()).filter(|&place| self.is_open(place))
     }
 
-    /// Whether a base with replicas at `others` may have one more at `place`.
+    /// Whether a base with replicas at `others` may have one more at `place`, at any price.
     #[inline]
     pub(crate) fn allows(
         &self,
         others: &(impl Iterator<Item = Place> + Clone),
         place: Place,
     ) -> bool {
-        if !self.floors.is_empty() {
-            return self.allows_with_floors(others, place);
-        }
         self.tiers.iter().all(|tier| {
             tier.around(place).is_none_or(|domain| domain.count(others.clone()) < domain.cap.into())
         })
     }
 
-    /// Whether a row may have a replica at `to` in place of the one at `from`. If `from` is
-    /// [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
+    /// Whether a row may have a replica at `to` in place of the one at `from`, without more excess. If
+    /// `from` is [`Place::NONE`], the replica is added. This is faster than [`Caps::allows`].
     #[expect(clippy::inline_always, reason = "a call adds 2 % to a plan with a hold")]
     #[inline(always)]
     pub(crate) fn allows_replacing(&self, row: &[Place], from: Place, to: Place) -> bool {
-        if !self.floors.is_empty() {
-            return self.allows_without(row, from, to);
-        }
         for domain in self.tiers.iter().filter_map(|tier| tier.around(to)) {
             // The row still has `from`, whose room is free after the change. This runs for each
             // move that is tried, so it is a sum and not a branch.
@@ -244,33 +283,7 @@ impl Caps {
                 return false;
             }
         }
-        true
-    }
-
-    /// Whether a row can still reach its floors with a replica at `to` in place of the one at `from`.
-    #[inline]
-    pub(crate) fn keeps_floors(&self, row: &[Place], from: Place, to: Place) -> bool {
-        self.floors.is_empty() || self.allows_without(row, from, to)
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn allows_with_floors(
-        &self,
-        others: &(impl Iterator<Item = Place> + Clone),
-        place: Place,
-    ) -> bool {
-        let around = self.tiers.iter().filter_map(|tier| tier.around(place));
-        self.floors.allow(others, place, around.map(CappedDomain::tile))
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn allows_without(&self, row: &[Place], from: Place, to: Place) -> bool {
-        self.allows_with_floors(
-            &row.iter().copied().filter(|&place| place.is_some() && place != from),
-            to,
-        )
+        self.adds_no_excess(row, from, to)
     }
 
     /// The domain that a replica of a row has to leave to make room at a place: the finest one that
@@ -324,7 +337,7 @@ pub(crate) struct EvenFloors {
 impl EvenFloors {
     /// The floors of the levels at which they don't follow from the even caps.
     pub(super) fn all(topology: &Topology, bounds: &Bounds, bases: usize) -> Vec<Self> {
-        let Bounds { rules, shares, caps } = bounds;
+        let Bounds { rules, shares, .. } = bounds;
         let replicas = rules.replicas();
         let bases = bases as u64;
         let mut levels = Vec::new();
@@ -337,8 +350,7 @@ impl EvenFloors {
                 break;
             }
             let even_caps = domain_shares.iter().map(|share| share.ceil().div_ceil(bases));
-            // The direct moves keep the floors of the rules only if there are even floors.
-            if !caps.floors.is_empty() || can_fall_below(&floors, even_caps, replicas) {
+            if can_fall_below(&floors, even_caps, replicas) {
                 levels.push(Self::new(topology, level, &floors, replicas));
             }
         }

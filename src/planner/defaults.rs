@@ -16,14 +16,12 @@ impl PrefixMapping {
     }
 
     /// The options of a plan: they state their replicas, and hold no service that is drained and down.
-    /// The topology must have the [limits of full disks](Self::limiting).
     pub(crate) fn options_of_plan(
         &self,
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<RebalanceOptions, RebalanceError> {
-        let options = options.clone().drain(topology.to_close(&options.hold));
         let rules = self.rules_of_plan(options.rules)?;
-        Ok(options.rules(rules).with_drains_first(topology))
+        Ok(options.clone().rules(rules).with_drains_first(topology))
     }
 }

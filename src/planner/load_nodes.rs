@@ -6,8 +6,10 @@
 
 use std::ops::Range;
 
+use itertools::Itertools;
+
 use super::caps::Caps;
-use super::flow::NodeSpec;
+use super::flow::{Cost, NodeSpec, split};
 use crate::cluster::{Level, Topology};
 use crate::placement::{Band, Shares};
 use crate::proof::{CountedBands, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
@@ -17,7 +19,7 @@ use crate::util::Node;
 #[derive(Debug)]
 pub(crate) struct LoadNodes {
     pub(crate) nodes: Vec<NodeSpec>,
-    /// The node of each domain, by level; none if no service in it may receive replicas.
+    /// The node of each domain, by level; none if no service in it takes part.
     domain_node: [Vec<Node>; 4],
     /// For each level, the number of nodes for services and finer domains.
     finer_nodes: [usize; 4],
@@ -27,7 +29,7 @@ pub(crate) struct LoadNodes {
 }
 
 impl LoadNodes {
-    /// Makes the nodes for services that may receive replicas. `fixed` has their fixed replicas, by
+    /// Makes the nodes for services that take part. `fixed` has their fixed replicas, by
     /// place. `may_miss_bands` tells whether loads may have to be outside their bands.
     pub(crate) fn new(
         topology: &Topology,
@@ -45,6 +47,7 @@ impl LoadNodes {
         };
         // The topmost node above each place so far.
         let mut top = load_nodes.add_services(topology, shares);
+        let takes_part = caps.taking_part();
         let mut children = Vec::new();
 
         // The finest level comes first, since the flow needs children before their parents.
@@ -55,7 +58,7 @@ impl LoadNodes {
                 let can_share = |child: Node| {
                     !may_miss_bands && load_nodes.nodes[child.index()].has_band_of(&spec)
                 };
-                find_children(&top, caps, domain.members(), &mut children);
+                find_children(&top, &takes_part, domain.members(), &mut children);
                 let node = match children[..] {
                     [] => Node::NONE,
                     [child] if can_share(child) => child,
@@ -66,7 +69,7 @@ impl LoadNodes {
             }
         }
 
-        find_children(&top, caps, 0..top.len(), &mut children);
+        find_children(&top, &takes_part, 0..top.len(), &mut children);
         load_nodes.add(NodeSpec::ROOT, &children);
         load_nodes
     }
@@ -121,21 +124,33 @@ impl LoadNodes {
     ///
     /// The lower bound doesn't change if the same value is subtracted from all of them. So the most
     /// frequent potential is subtracted, since zeros aren't stored. Domains without a
-    /// service that may receive replicas also get 0.
+    /// service that takes part also get 0.
     pub(crate) fn potentials(
         &self,
         topology: &Topology,
         caps: &Caps,
-        potentials: &[i64],
+        potentials: &[Cost],
     ) -> Potentials {
+        if caps.prices.is_empty() {
+            let narrow = |&potential| i64::try_from(potential).expect("only prices are wider");
+            return self.numbers(topology, caps, &potentials.iter().map(narrow).collect_vec());
+        }
+        let (upper, lower): (Vec<_>, Vec<_>) = potentials.iter().copied().map(split).unzip();
+        let excess =
+            (!upper.iter().all_equal()).then(|| Box::new(self.numbers(topology, caps, &upper)));
+        Potentials { excess, ..self.numbers(topology, caps, &lower) }
+    }
+
+    /// The same for one part of the potentials.
+    fn numbers(&self, topology: &Topology, caps: &Caps, potentials: &[i64]) -> Potentials {
         let zero = most_frequent_potential(caps, potentials);
         let root = potentials.last().map_or(0, |potential| potential - zero);
         let domains = self.domain_numbers(topology, potentials, zero, root);
 
-        let services = potentials.iter().zip(&caps.open_flags);
+        let services = potentials.iter().zip(caps.taking_part());
         let services =
-            services.map(|(potential, &is_open)| if is_open { potential - zero } else { 0 });
-        Potentials { services: services.collect(), domains, root }
+            services.map(|(potential, takes_part)| if takes_part { potential - zero } else { 0 });
+        Potentials { services: services.collect(), domains, root, excess: None }
     }
 
     /// The number of each domain, by level. The potential `zero` becomes 0, and `root` is the
@@ -189,13 +204,17 @@ fn most_frequent_potential(caps: &Caps, potentials: &[i64]) -> i64 {
     runs.max_by_key(|run| run.len()).map_or(0, |run| run[0])
 }
 
-/// Sets `children` to the topmost nodes above these places. Only services that may receive replicas
-/// count.
-fn find_children(top: &[Node], caps: &Caps, places: Range<usize>, children: &mut Vec<Node>) {
+/// Sets `children` to the topmost nodes above these places. Only services that take part count.
+fn find_children(
+    top: &[Node],
+    takes_part: &[bool],
+    places: Range<usize>,
+    children: &mut Vec<Node>,
+) {
     children.clear();
-    for (node, is_open) in top[places.clone()].iter().zip(&caps.open_flags[places]) {
+    for (node, takes_part) in top[places.clone()].iter().zip(&takes_part[places]) {
         // The places below one node are adjacent, so repeats are too.
-        if *is_open && children.last() != Some(node) {
+        if *takes_part && children.last() != Some(node) {
             children.push(*node);
         }
     }

@@ -2,8 +2,8 @@
 //! proof.
 //!
 //! 1. A [`Task`] is the input of a rebalance or a decommission: a mapping and a topology with
-//!    resolved names, the floors, caps and bands, and the role of each service and base.
-//!    [`max_loads`] finds one whose replicas fit.
+//!    resolved names, the caps and bands, and the role of each service and base.
+//!    [`fitting`] finds one whose replicas fit, or else [`repair`] one that only adds missing replicas.
 //! 2. [`survey`] finds the state of each base.
 //! 3. [`flow`] solves the problem. It uses only integers.
 //! 4. [`solve`] turns the flow into changes and a proof. [`sequence`] puts the changes of each base
@@ -21,6 +21,7 @@
 //! | [potential](crate::proof::Potentials) | the dual value of a node in the flow: its number in a certificate |
 //! | row, cell | the services of a base, and one of them |
 //! | open service | may receive replicas |
+//! | closed service | gets no base that it didn't hold, but may lose some |
 //! | own service | held the base before the plan, and may keep or lose it |
 //! | fixed, leaving replica | has to stay; has to be removed |
 //! | short base | lacks replicas |
@@ -36,12 +37,13 @@ mod caps;
 mod data;
 mod defaults;
 mod error;
+mod fitting;
 mod flow;
 mod load_nodes;
-mod max_loads;
 mod names;
 mod ordered;
 mod pairing;
+mod repair;
 mod roles;
 mod room;
 mod sequence;
@@ -59,12 +61,12 @@ pub(crate) use crate::proof::Role;
 pub(crate) use names::Selection;
 #[cfg(feature = "review")]
 pub(crate) use ordered::order;
-pub(crate) use solve::{Solution, count_moves};
+pub(crate) use solve::{Solution, Solved, count_moves};
 pub(crate) use strategy::Replacement;
 pub(crate) use survey::{Broken, Survey};
 #[cfg(feature = "review")]
 pub(crate) use tally::Tally;
-pub(crate) use task::Task;
+pub(crate) use task::{Presets, Task};
 
 #[cfg(test)]
 pub(crate) mod tests {

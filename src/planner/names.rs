@@ -154,11 +154,6 @@ impl Selection {
         self.unknown.retain(|name| others.unknown.binary_search(name).is_err());
     }
 
-    pub(crate) fn add_services(&mut self, services: impl Iterator<Item = ServiceIndex>) {
-        self.services.extend(services);
-        self.sort();
-    }
-
     fn sort(&mut self) {
         self.services.sort_unstable();
         self.services.dedup();

@@ -2,7 +2,8 @@
 
 use super::solve::count_moves;
 use super::task::Task;
-use crate::mapping::RawChange;
+use crate::mapping::{PrefixMapping, RawChange};
+use crate::placement::{Excess, RulesInForce};
 use crate::plan::order::{Cluster, Known, MoveLimits, Order};
 use crate::plan::{Origin, Plan, Proof, Settings};
 use crate::util::{Holder, TaskIndex};
@@ -13,7 +14,8 @@ type Changes = Vec<RawChange<TaskIndex>>;
 impl Task<'_> {
     /// The plan of these changes for the goal of the task.
     pub(crate) fn plan(&self, changes: Changes, proof: Option<Proof>) -> Plan {
-        self.plan_in(&self.cluster(), changes, proof)
+        let rules = self.reached_rules(&changes);
+        self.plan_in(&self.cluster(), changes, proof, rules)
     }
 
     /// The plan of the first changes within limits on moves. `keeps_caps` tells whether the replicas
@@ -25,6 +27,7 @@ impl Task<'_> {
         limits: MoveLimits,
         keeps_caps: bool,
     ) -> Plan {
+        let rules = self.reached_rules(&changes);
         let mut cluster = self.cluster();
         if keeps_caps && self.only_drains(&changes) {
             cluster = cluster.knowing(Known::OnlyDrains);
@@ -34,7 +37,7 @@ impl Task<'_> {
             let first = order(&cluster, &changes).cut(limits);
             changes = first.into_iter().map(|index| changes[index]).collect();
         }
-        self.plan_in(&cluster, changes, Some(proof))
+        self.plan_in(&cluster, changes, Some(proof), rules)
     }
 
     /// The plan of changes that no goal explains.
@@ -42,11 +45,32 @@ impl Task<'_> {
         self.in_waves(&self.cluster(), changes, Origin::Diff)
     }
 
+    /// The rules with the caps that the result of a complete plan reaches.
+    fn reached_rules(&self, changes: &Changes) -> RulesInForce {
+        let rules = self.bounds.rules;
+        if !rules.has_prices() {
+            return rules;
+        }
+        rules.reaching(Excess::new(&self.result(changes), &self.topology, rules).most)
+    }
+
+    /// The excess of a mapping. It is 0 unless the task has prices.
+    pub(crate) fn excess(&self, mapping: &PrefixMapping) -> u64 {
+        let rules = self.bounds.rules;
+        if rules.has_prices() { Excess::new(mapping, &self.topology, rules).total } else { 0 }
+    }
+
+    /// The mapping after some changes.
+    pub(crate) fn result(&self, changes: &Changes) -> PrefixMapping {
+        let (names, numbered) = self.number_names(changes.clone());
+        self.mapping.edit(&names, &numbered).expect("the changes are for this mapping")
+    }
+
     /// What the order needs to know.
     pub(crate) fn cluster(&self) -> Cluster<'_> {
         let by_name = self.ids.by_name.iter().map(|&id| id.into()).collect();
         let cluster = Cluster::new(&self.mapping, by_name, &self.topology, self.ids.len());
-        cluster.with_goal(&self.bounds.caps, Some(&self.bounds.shares)).knowing(Known::Paired)
+        cluster.with_goal(self.bounds.free_caps(), Some(&self.bounds.shares)).knowing(Known::Paired)
     }
 
     /// Whether each replica is on an available service or leaves one that is up, and no change adds or
@@ -61,9 +85,15 @@ impl Task<'_> {
             && changes.iter().all(|change| change.from.is_some() && change.to.is_some())
     }
 
-    fn plan_in(&self, cluster: &Cluster<'_>, changes: Changes, proof: Option<Proof>) -> Plan {
+    fn plan_in(
+        &self,
+        cluster: &Cluster<'_>,
+        changes: Changes,
+        proof: Option<Proof>,
+        rules: RulesInForce,
+    ) -> Plan {
         let plan = self.in_waves(cluster, changes, Origin::Goal(Box::new(self.goal.clone())));
-        let plan = plan.with_settings(Settings::of(&self.topology, &self.bounds));
+        let plan = plan.with_settings(Settings::of(&self.topology, &self.bounds, rules));
         match proof {
             Some(proof) => plan.with_proof(proof),
             None => plan,

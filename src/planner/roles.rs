@@ -6,6 +6,7 @@ use super::error::RebalanceError;
 use super::names::{Selection, TaskIndices};
 use crate::cluster::{Base, Digits, Service, Topology};
 use crate::mapping::PrefixMapping;
+use crate::options::Strategy;
 use crate::proof::{Goal, Role};
 use crate::util::{Place, TaskIndex};
 
@@ -64,7 +65,7 @@ fn places_with_role(ids: &TaskIndices, roles_by_id: &[Role], role: Role) -> Vec<
 pub(super) struct NamedServices {
     /// They get no replicas and have no share.
     pub(super) drained: Selection,
-    /// They keep their replicas and get no new ones. Put-locked services are among them.
+    /// They keep their replicas and get no new ones.
     pub(super) held: Selection,
     /// They lose their replicas of some bases, or of all.
     leaving: Selection,
@@ -176,13 +177,46 @@ impl NamedServices {
 
     /// Whether each place may receive replicas. Drained services must be unavailable in `topology`.
     pub(super) fn open_flags(&self, topology: &Topology) -> Vec<bool> {
-        let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
+        let is_open = |service: &Service| service.is_available() && !service.is_closed();
         let mut flags: Vec<bool> = topology.by_place().map(is_open).collect();
         for &service in self.held.services.iter().chain(&self.leaving.services) {
             flags[topology.place(service).index()] = false;
         }
         flags
     }
+}
+
+/// The goal with resolved names, and the same goal if no replica that is up has to leave its service.
+pub(super) fn only_repairs(
+    goal: Goal,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+) -> Result<(Goal, Goal), RebalanceError> {
+    let named = NamedServices::new(mapping, topology, &goal)?;
+    let topology = named.drained.drained(topology);
+    let has_to_shrink = |&(name, load): &(&str, usize)| {
+        let Some(index) = topology.find(name) else { return false };
+        let service = topology.at(index);
+        let is_emptied = !service.is_available() || named.leaving.services.contains(&index);
+        service.is_up() && load > 0 && (is_emptied || load as u64 > service.limit(u64::MAX))
+    };
+    let shrinking: BTreeSet<_> =
+        mapping.count_bases_by_service().filter(has_to_shrink).map(|(name, _)| name).collect();
+
+    let whole = named.resolve(goal, mapping, &topology);
+    let mut repair = whole.clone();
+    let (drain, hold) = match &mut repair {
+        Goal::Rebalance(options) => (&mut options.drain, &mut options.hold),
+        Goal::Decommission { services, options } => {
+            // Only the flow knows which bases get the room.
+            options.strategy = Strategy::Optimal;
+            services.retain(|name| !shrinking.contains(name.as_str()));
+            (&mut options.drain, &mut options.hold)
+        }
+    };
+    drain.retain(|name| !shrinking.contains(name.as_str()));
+    hold.extend(shrinking.into_iter().map(str::to_owned));
+    Ok((whole, repair))
 }
 
 /// The goal that leaves dead bases as they are.

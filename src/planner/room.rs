@@ -4,16 +4,13 @@
 //! the plan. In each domain of a waived rule, it may have as many replicas as before, even if that
 //! is more than the cap. The sets of services that it can have are still the independent sets of a
 //! laminar matroid. So the flow places its replicas like those of other bases. The
-//! [`survey`](super::survey) chooses the rules. A base with a waiver has no floors, and may exceed the
-//! bare caps, even if it waives no rule.
+//! [`survey`](super::survey) chooses the rules.
 
 use std::cmp::Reverse;
-use std::ops::Range;
 use std::rc::Rc;
 
 use super::caps::{CappedDomain, Caps, RuleTier, Tier};
 use crate::cluster::RuleSet;
-use crate::placement::{Tile, is_within};
 use crate::util::Place;
 
 /// Up to this number of intervals, a linear search is as fast as a binary one.
@@ -71,14 +68,13 @@ impl FullDomains {
     ) {
         self.intervals.clear();
         // If all caps are 1, each replica fills its domain, and nothing has to be counted.
-        if waiver.is_none() && caps.wider().is_empty() && caps.floors.is_empty() {
+        if waiver.is_none() && caps.wider().is_empty() {
             let exclusive = caps.exclusive();
             self.intervals.extend(held.map(|place| Interval::around(place, exclusive)));
         } else {
             self.set_held(held);
             match waiver {
-                None if caps.floors.is_empty() => self.fill_by_tiers(caps),
-                None => self.fill_with_floors(caps),
+                None => self.fill_by_tiers(caps),
                 Some(waiver) => self.fill_by_rules(caps, waiver),
             }
         }
@@ -103,6 +99,27 @@ impl FullDomains {
                 let former_cap = tier.cap(place).max(tier.count(had.clone(), place));
                 if in_domain.len() >= former_cap {
                     self.intervals.push(Interval::around(place, tier));
+                }
+            }
+        }
+        self.remove_inner();
+    }
+
+    /// Adds the domains in which a base with these services pays more than `price` for a further replica.
+    pub(crate) fn add_dearer(
+        &mut self,
+        held: &(impl Iterator<Item = Place> + Clone),
+        caps: &Caps,
+        price: usize,
+    ) {
+        for place in held.clone() {
+            // A finer domain has the prices of those around it too.
+            let mut sum = 0;
+            for domain in caps.prices.iter().filter_map(|tier| tier.around(place)) {
+                sum += (domain.count(held.clone()) + 1).saturating_sub(domain.cap.into());
+                if sum > price {
+                    self.intervals.push(Interval::of(domain));
+                    break;
                 }
             }
         }
@@ -163,52 +180,6 @@ impl FullDomains {
         for tier in caps.tiers.iter().rev() {
             self.add_full(tier, |place| tier.cap(place));
         }
-    }
-
-    /// The same with floors. In a domain that is full with its reserved replicas, only these have room.
-    #[inline(never)]
-    fn fill_with_floors(&mut self, caps: &Caps) {
-        let reserved = caps.floors.reserved(&self.held.iter().copied());
-        let leaves_a_replica = reserved.leaves_a_replica(self.held.len());
-        if leaves_a_replica && reserved.domains().next().is_none() {
-            return self.fill_by_tiers(caps);
-        }
-        let Self { intervals, held } = self;
-        let mut close = |domain: Range<usize>, spares_reserved: bool| {
-            let is_spared = |open: &&Range<usize>| spares_reserved && is_within(open, &domain);
-            let mut first = domain.start;
-            while first < domain.end {
-                let ahead = reserved.domains().filter(is_spared).filter(|open| open.end > first);
-                let open =
-                    ahead.min_by_key(|open| open.start).cloned().unwrap_or(domain.end..domain.end);
-                if first < open.start {
-                    let end = u16::try_from(open.start).expect("at most 65,535 places");
-                    intervals.push(Interval { first: Place::new(first), end });
-                }
-                first = open.end;
-            }
-        };
-
-        if !leaves_a_replica {
-            close(0..caps.places(), true);
-        }
-        let lacking = reserved.domains().map(|domain| Place::new(domain.start));
-        let is_open = |place: &Place| {
-            leaves_a_replica || reserved.domains().any(|domain| domain.contains(&place.index()))
-        };
-        for place in held.iter().copied().filter(is_open).chain(lacking) {
-            for domain in caps.tiers.iter().filter_map(|tier| tier.around(place)) {
-                let Tile { places, most } = domain.tile();
-                // A vectorized count takes longer for so few services.
-                let inside = held.iter().skip_while(|place| place.index() < places.start);
-                let inside = inside.take_while(|place| place.index() < places.end).count();
-                let taken = inside + reserved.within(&places);
-                if taken >= most.into() {
-                    close(places, taken == usize::from(most));
-                }
-            }
-        }
-        self.remove_inner();
     }
 
     /// Adds the full domains of a base that waives some rules. A waived cap implies no finer cap,
@@ -290,18 +261,24 @@ impl<'a> Capacity<'a> {
     }
 
     /// Adds services to those of a base, as many as the rules allow, but at most `wanted`. Returns
-    /// their number.
+    /// their number. The base may keep its `closed` services.
     pub(super) fn fill(
         &self,
         held: &mut Vec<Place>,
+        closed: &[Place],
         wanted: usize,
         waiver: Option<&Waiver>,
     ) -> usize {
         let mut full_domains = FullDomains::default();
+        let mut closed = closed.iter().copied();
         // A full domain stays full, so the scan never has to go back.
         let mut candidates = &self.open[..];
         for added in 0..wanted {
             full_domains.fill(held.iter().copied(), self.caps, waiver);
+            if let Some(place) = closed.find(|&place| full_domains.allows(place)) {
+                held.push(place);
+                continue;
+            }
             while let Some(&place) = candidates.first()
                 && let Some(end) = full_domains.around(place)
             {
@@ -474,8 +451,8 @@ mod tests {
             let allows = |held: &[Place], place| caps.allows(&held.iter().copied(), place);
             for kept in [vec![], kept] {
                 let expected = max_added(&open, &kept, allows);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, None), expected);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), 2, None), expected.min(2));
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), &[], PLACES, None), expected);
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), &[], 2, None), expected.min(2));
             }
         }
 
@@ -497,7 +474,7 @@ mod tests {
                 let allows =
                     |held: &[Place], place| waiver.allows(&held.iter().copied(), place, &caps);
                 let expected = max_added(&open, &kept, allows);
-                prop_assert_eq!(capacity.fill(&mut kept.clone(), PLACES, Some(&waiver)), expected);
+                prop_assert_eq!(capacity.fill(&mut kept.clone(), &[], PLACES, Some(&waiver)), expected);
             }
         }
     }

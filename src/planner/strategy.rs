@@ -4,7 +4,8 @@
 //! rules allow, which is then ranked again. A caller's own strategy gets a list of all allowed
 //! services, which takes `O(services * replicas)` for each replica.
 
-use super::caps::Caps;
+use itertools::Itertools;
+
 use super::room::FullDomains;
 use super::survey::{Broken, Survey};
 use super::task::Task;
@@ -158,15 +159,18 @@ impl<'a> Replacement<'a> {
         ranking.sort_unstable();
 
         let task = self.task;
+        let highest_price = (task.caps.prices.len() * self.survey.bases.width).cast_signed();
         let mut full_domains = FullDomains::default();
         for Broken { base, need, .. } in std::mem::take(&mut self.survey.broken) {
             let base = base as usize;
             for _ in 0..need {
-                let first_within = |caps| {
-                    self.survey.bases.find_full_domains(base, Place::NONE, caps, &mut full_domains);
+                let first_within = |price| {
+                    let (bases, caps) = (&self.survey.bases, &task.caps);
+                    bases.find_full_domains(base, Place::NONE, caps, &mut full_domains);
+                    bases.close_dearer_domains(base, (Place::NONE, price), caps, &mut full_domains);
                     ranking.iter().position(|rank| full_domains.allows(self.places[rank.index]))
                 };
-                let Some(position) = task.caps_in_turn().find_map(first_within) else {
+                let Some(position) = (0..=highest_price).find_map(first_within) else {
                     return Err(self.base_at(base));
                 };
                 let index = ranking[position].index;
@@ -207,12 +211,10 @@ impl<'a> Replacement<'a> {
             let mut staying = task.names_of(index, Role::Fixed);
             for _ in 0..need {
                 // The closure can rely on at least one candidate.
-                let offers = task.caps_in_turn().map(|caps| self.candidates(index, caps));
-                let Some((places, candidates)) =
-                    offers.into_iter().find(|(places, _)| !places.is_empty())
-                else {
+                let (places, candidates) = self.candidates(index);
+                if places.is_empty() {
                     return Err((base, 0));
-                };
+                }
                 let freed =
                     Freed { base, leaving: &leaving, staying: &staying, candidates: &candidates };
                 let Some(&chosen) = choose(freed).and_then(|choice| places.get(choice)) else {
@@ -227,22 +229,24 @@ impl<'a> Replacement<'a> {
 
     /// The services that can take a replica of a base: their places, and what a closure sees of
     /// them.
-    fn candidates(&self, base: usize, caps: &Caps) -> (Vec<Place>, Vec<Candidate<'a>>) {
-        let task = self.task;
-        let mut places = Vec::new();
-        let mut candidates = Vec::new();
-        for &place in &self.places {
-            let is_allowed = self.survey.bases.allows(base, Place::NONE, place, caps);
-            if is_allowed && self.has_room(place) {
-                let service = self.service_at(place);
-                places.push(place);
-                candidates.push(Candidate {
-                    service: task.topology.at(service),
-                    bases: self.load(place),
-                    band: self.bands[service.index()],
-                });
+    fn candidates(&self, base: usize) -> (Vec<Place>, Vec<Candidate<'a>>) {
+        let Task { caps, topology, .. } = self.task;
+        let row = self.survey.bases.without(base, Place::NONE);
+        let allowed = self
+            .places
+            .iter()
+            .copied()
+            .filter(|&place| caps.allows(&row, place) && self.has_room(place));
+        let places = allowed.min_set_by_key(|&place| caps.price(&row, place));
+        let candidate = |&place: &Place| {
+            let service = self.service_at(place);
+            Candidate {
+                service: topology.at(service),
+                bases: self.load(place),
+                band: self.bands[service.index()],
             }
-        }
+        };
+        let candidates = places.iter().map(candidate).collect();
         (places, candidates)
     }
 
@@ -268,13 +272,6 @@ impl<'a> Replacement<'a> {
 
     fn base_at(&self, index: usize) -> Base {
         self.task.mapping.digits().base(index).expect("a base of the mapping")
-    }
-}
-
-impl Task<'_> {
-    /// The caps that a strategy tries for each replica. Only one without room exceeds the bare caps.
-    pub(crate) fn caps_in_turn(&self) -> impl Iterator<Item = &Caps> {
-        self.bare.iter().chain([&self.caps])
     }
 }
 

@@ -91,7 +91,8 @@ impl<'a> Tally<'a> {
 
     /// A service that a row names twice exceeds the cap of its volume.
     fn is_valid(&self, row: &[TaskIndex]) -> bool {
-        let Task { ids, caps, replicas, .. } = self.task;
+        let Task { ids, replicas, .. } = self.task;
+        let caps = self.task.free_caps();
         let places: Vec<Place> = row.iter().map(|&id| ids.place(id)).collect();
         row.len() == usize::from(*replicas)
             && row.iter().all(|&id| self.available(id).is_some())

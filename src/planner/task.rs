@@ -4,21 +4,25 @@
 use std::borrow::Cow;
 use std::mem;
 
+use itertools::Itertools;
+
 use super::caps::{Caps, EvenFloors};
 use super::error::RebalanceError;
 use super::names::TaskIndices;
 use super::roles::{NamedServices, Roles, sparing_dead_bases};
 use super::survey::Survey;
-use crate::cluster::{Base, Level, Rules, ServiceIndex, Topology};
+use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::mapping::{Alias, PrefixMapping, RawChange, distinct};
 use crate::options::{DeadBases, MissingBases};
-use crate::placement::{Bounds, DomainCaps, RulesInForce};
+use crate::placement::{Bounds, DomainCaps, RulesInForce, ShortBases, Unsatisfiable};
 use crate::proof::{Counts, Goal, Role, Terms};
 use crate::util::{Place, PlanIndex, TaskIndex};
 
 /// The input of the planners, with all names resolved.
 #[derive(Debug)]
 pub(crate) struct Task<'a> {
+    /// The mapping and the topology, as the caller has them.
+    pub(super) input: (&'a PrefixMapping, &'a Topology),
     /// The mapping. It names known services by their addresses.
     pub(crate) mapping: Cow<'a, PrefixMapping>,
     /// The place of each name of the mapping.
@@ -36,43 +40,63 @@ pub(crate) struct Task<'a> {
     pub(super) missing: MissingBases,
     pub(crate) ids: TaskIndices,
     pub(crate) roles: Roles,
-    /// The caps and the floors of the bounds, by place.
+    /// The caps of the bounds by place, with their prices.
     pub(crate) caps: Caps,
-    /// The caps of the bare cluster, within those of the rules. `None` unless a limit has loosened them.
-    pub(super) bare: Option<Caps>,
-    /// The even caps, which plans prefer to keep; in a decommission, at most the bare caps. `None` if the rules already say the same.
+    /// The caps that a base keeps if it pays no price. `None` without prices.
+    bare: Option<Caps>,
+    /// The even caps, which plans prefer to keep. `None` if the rules already say the same.
     pub(super) even: Option<Caps>,
     pub(super) floors: Vec<EvenFloors>,
     /// The number of the host of each place. Empty if there are no floors.
     pub(super) hosts: Vec<u16>,
-    /// Whether each base keeps a replica that is down. Empty if none does, and in a decommission,
+    /// Whether each base keeps a replica that is down, at least until it changes. Empty if none does, and in a decommission,
     /// which has no choice of bases.
     pub(super) waiting: Vec<bool>,
     pub(crate) replicas: u16,
     /// Whether loads may have to be outside their bands.
     pub(crate) may_miss_bands: bool,
-    /// `None` unless the goal is only the part of a repair that fits under the maximum loads.
+    /// `None` unless the goal is only the part of a repair that fits.
     pub(crate) lack_of_room: Option<LackOfRoom>,
 }
 
-/// What maximum loads keep a repair from doing.
-#[derive(Debug)]
+/// What the room keeps a repair from doing.
+#[derive(Debug, Clone)]
 pub(crate) struct LackOfRoom {
-    /// The bases that stay as they are, ascending.
-    pub(crate) bases: Vec<Base>,
-    /// The smallest maximum load that allows the whole goal.
-    pub(crate) max_load: u64,
+    /// The whole goal, with resolved names.
+    #[cfg_attr(
+        not(feature = "review"),
+        expect(dead_code, reason = "only an explanation needs it")
+    )]
+    pub(crate) goal: Goal,
+    /// Why it doesn't fit. `None` if only the replicas that stay in some bases leave no room.
+    pub(crate) proof: Option<Unsatisfiable>,
+}
+
+/// What a task would otherwise derive from its input.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Presets<'b> {
+    pub(crate) rules: Option<RulesInForce>,
+    /// Whether the default caps have prices, even if the shares need none.
+    pub(crate) has_prices: bool,
+    pub(crate) short: &'b ShortBases,
+    /// The load of each service, for the shares of the closed ones.
+    pub(crate) loads: Option<&'b [u32]>,
+}
+
+impl Presets<'_> {
+    pub(crate) const NONE: Self =
+        Self { rules: None, has_prices: false, short: &ShortBases::NONE, loads: None };
 }
 
 impl<'a> Task<'a> {
-    /// The task under some rules, or else under the default ones of its goal. Fixed replicas may leave
-    /// the others no room under the maximum loads.
+    /// The task of a goal. Fixed replicas may leave the others no room under the maximum loads.
     pub(super) fn under(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
         mut goal: Goal,
-        rules: Option<RulesInForce>,
+        presets: Presets<'_>,
     ) -> Result<Self, RebalanceError> {
+        let input = (mapping, topology);
         let (mapping, places) = mapping.located(topology);
         let (dead, missing) = match &mut goal {
             Goal::Rebalance(options) => {
@@ -86,16 +110,12 @@ impl<'a> Task<'a> {
             goal = sparing_dead_bases(goal, &mapping, topology)?;
         }
         let aliases = mapping.replaced_in(topology);
-        let mut named = NamedServices::new(&mapping, topology, &goal)?;
+        let named = NamedServices::new(&mapping, topology, &goal)?;
         let topology = named.drained.drained(topology);
-        if let Goal::Rebalance(_) = goal {
-            named.held.add_services(topology.put_locked());
-        }
         let goal = named.resolve(goal, &mapping, &topology);
-        let rules = rules.unwrap_or_else(|| goal.rules_in_force((&mapping, &places), &topology));
+        let (topology, bounds) = presets.bounds(&goal, (&mapping, &places), topology)?;
+        let rules = bounds.rules;
         let goal = goal.with_rules(rules.for_goal());
-        let bounds = goal.bounds(&mapping, &topology, rules, None);
-        let bounds = bounds.map_err(RebalanceError::Unsatisfiable)?;
 
         let digits = mapping.digits();
         let replicas = goal.rules().replicas();
@@ -105,20 +125,19 @@ impl<'a> Task<'a> {
 
         let open_flags = named.open_flags(&topology);
         let by_place = |caps: &DomainCaps| Caps::new(&topology, caps, open_flags.clone());
-        let caps = by_place(&bounds.caps);
-        // A decommission can miss the bands, so that the loads don't decide on its excess.
-        let preferred =
-            rules.bare().filter(|_| by_role.is_decommission).unwrap_or(rules.to_rules());
-        let spread_caps = by_place(&bounds.caps.even(&topology, preferred, &bounds.shares));
-        let even = if spread_caps.tiers == caps.tiers { None } else { Some(spread_caps) };
-        let bare = rules
-            .bare()
-            .map(|bare| by_place(&DomainCaps::new(&topology, bare, Some(&bounds.shares))));
+        let mut caps = by_place(&bounds.caps).with_prices(&topology, rules);
+        caps.closed = topology.closed().map(|service| topology.place(service)).sorted().collect();
+        caps.closed.retain(|&place| by_role.role(place.into()) == Role::Own);
+        let spread =
+            by_place(&DomainCaps::new(&topology, rules.hard().spread(true), Some(&bounds.shares)));
+        let even = (spread.tiers != caps.tiers).then(|| spread.with_prices(&topology, rules));
+        let bare = bounds.bare.as_ref().map(by_place);
         let floors = EvenFloors::all(&topology, &bounds, digits.count());
         Ok(Self {
-            may_miss_bands: goal.may_miss_bands(),
+            input,
+            may_miss_bands: goal.may_miss_bands_of(&bounds, &topology),
             hosts: if floors.is_empty() { Vec::new() } else { host_numbers(&topology) },
-            waiting: waiting_bases(&mapping, &ids, &by_role, &caps),
+            waiting: waiting_bases(&mapping, &ids, &by_role, &caps, &bounds.short),
             lack_of_room: None,
             floors,
             goal,
@@ -138,12 +157,9 @@ impl<'a> Task<'a> {
         })
     }
 
-    /// The rules that would be in force for the goal, if it were given these.
-    pub(super) fn default_rules(&self, given: Rules) -> RulesInForce {
-        self.goal
-            .clone()
-            .with_rules(given)
-            .rules_in_force((&self.mapping, &self.places), &self.topology)
+    /// The caps that a base keeps if it pays no price.
+    pub(crate) fn free_caps(&self) -> &Caps {
+        self.bare.as_ref().unwrap_or(&self.caps)
     }
 
     /// Whether replicas have to leave a service that is down or unknown.
@@ -156,9 +172,7 @@ impl<'a> Task<'a> {
 
     /// The state of each base before the plan.
     pub(crate) fn survey(&self) -> Survey<'_> {
-        let Self { mapping, ids, roles, caps, replicas, .. } = self;
-
-        let mut survey = Survey::new(mapping, ids, roles, caps, *replicas);
+        let mut survey = self.survey_under(&self.caps);
         // Fixed replicas on unavailable services don't count as loads.
         for (load, service) in survey.fixed_loads.iter_mut().zip(self.topology.by_place()) {
             if !service.is_available() {
@@ -166,6 +180,17 @@ impl<'a> Task<'a> {
             }
         }
         survey
+    }
+
+    /// The same under other caps, and with the loads of unavailable services.
+    pub(super) fn survey_under(&self, caps: &Caps) -> Survey<'_> {
+        Survey::new(
+            &self.mapping,
+            &self.ids,
+            &self.roles,
+            caps,
+            (self.replicas, &self.bounds.short),
+        )
     }
 
     /// The requirements of the goal, for the proof.
@@ -252,21 +277,52 @@ impl<'a> Task<'a> {
     }
 }
 
+impl Presets<'_> {
+    /// The bounds of a goal with resolved names, and the topology with the loads of closed services.
+    fn bounds<'a>(
+        self,
+        goal: &Goal,
+        (mapping, places): (&PrefixMapping, &[Place]),
+        topology: Cow<'a, Topology>,
+    ) -> Result<(Cow<'a, Topology>, Bounds), RebalanceError> {
+        let bounds_on = |topology: &Topology| {
+            let mut rules =
+                self.rules.unwrap_or_else(|| goal.rules_in_force((mapping, places), topology));
+            if self.has_prices {
+                rules = rules.with_prices(goal.rules(), topology);
+            }
+            goal.bounds(mapping, topology, (rules, self.short), None)
+        };
+        let topology = match self.loads {
+            Some(loads) => Cow::Owned(
+                topology.closed_at(loads, |topology| Some(bounds_on(topology).ok()?.shares)),
+            ),
+            None => goal.closing(mapping, topology, bounds_on),
+        };
+        let bounds = bounds_on(&topology).map_err(RebalanceError::Unsatisfiable)?;
+        Ok((topology, bounds))
+    }
+}
+
 /// Computes [`Task::waiting`].
 fn waiting_bases(
     mapping: &PrefixMapping,
     ids: &TaskIndices,
     roles: &Roles,
     caps: &Caps,
+    short: &ShortBases,
 ) -> Vec<bool> {
     let stays_down = |&id: &TaskIndex| roles.role(id) == Role::Fixed && !caps.is_up(id);
-    if roles.is_decommission || roles.fixed_place.is_empty() || !ids.by_name.iter().any(stays_down)
-    {
+    let has_held_down = !roles.fixed_place.is_empty() && ids.by_name.iter().any(stays_down);
+    if roles.is_decommission || (!has_held_down && short.is_empty()) {
         return Vec::new();
     }
     let mut waiting = vec![false; mapping.num_bases()];
     for base in mapping.name_loads(ids.by_name.iter().map(stays_down)).marked {
         waiting[base] = true;
+    }
+    for base in short.0.keys().map(|&base| usize::from(base)) {
+        waiting[base] |= mapping.row(base).iter().any(|&name| !caps.is_up(ids.id(name)));
     }
     waiting
 }

@@ -2,8 +2,9 @@
 //!
 //! A caller gives options. The plan keeps them as its goal, with all names resolved.
 
-use crate::cluster::{Rules, Tolerance};
+use crate::cluster::{Rules, Tolerance, Topology};
 use crate::options::{DecommissionOptions, RebalanceOptions};
+use crate::placement::Bounds;
 
 /// The goal of a plan: the operation that made it, with its options.
 ///
@@ -91,12 +92,20 @@ impl Goal {
 
     /// Whether loads may end up outside their bands because some replicas can't move.
     ///
-    /// This is the case in a decommission, and if services or bases are held.
+    /// This is the case in a decommission, and if services or bases are held. Limits of the cluster can have this effect too.
     #[must_use]
     pub const fn may_miss_bands(&self) -> bool {
         match self {
             Self::Rebalance(options) => !options.hold.is_empty() || !options.hold_bases.is_empty(),
             Self::Decommission { .. } => true,
         }
+    }
+
+    /// The same for a plan with these bounds. Closed services can't get every base, and prices outrank loads.
+    pub(crate) fn may_miss_bands_of(&self, bounds: &Bounds, topology: &Topology) -> bool {
+        self.may_miss_bands()
+            || bounds.rules.has_prices()
+            || !bounds.short.is_empty()
+            || topology.has_closed()
     }
 }

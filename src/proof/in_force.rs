@@ -1,17 +1,46 @@
-//! The rules that are in force for a goal.
+//! The rules that are in force on a cluster, and for a goal.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::goal::Goal;
-use crate::cluster::{Rules, ServiceIndex, Topology};
+use crate::cluster::{Digits, Rules, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct};
 use crate::options::{DecommissionOptions, RebalanceOptions};
-use crate::placement::{Fixed, Held, RulesInForce};
+use crate::placement::{Fixed, Held, RulesInForce, Shares};
 use crate::util::Place;
+
+impl Rules {
+    /// The rules that are in force on a cluster. Only available services count, within their maximum
+    /// loads. If no caps fit, the levels get none.
+    ///
+    /// This method knows no mapping, and so no loads of held or closed services:
+    /// [`PrefixMapping::rules_in_force`](crate::PrefixMapping::rules_in_force) does.
+    ///
+    /// # Examples
+    ///
+    /// One site has three racks. Without one of them, a rack needs two replicas of a base:
+    ///
+    /// ```
+    #[doc = crate::util::example!(racks)]
+    ///
+    /// let rules = Rules::new(3)?;
+    /// let caps = |cluster| Level::ALL.map(|level| rules.in_force(cluster, Digits::MAX).cap(level));
+    /// assert_eq!(caps(&cluster), [3, 1, 1, 1]);
+    /// assert_eq!(caps(&cluster.with_down_named(["rack3"])?), [3, 2, 1, 1]);
+    /// # Ok::<(), meta0::AnyError>(())
+    /// ```
+    #[must_use]
+    pub fn in_force(self, topology: &Topology, digits: Digits) -> RulesInForce {
+        let rules = RulesInForce::new(self, topology, digits, &Fixed::default());
+        rules.reaching_shares(|| Shares::under(topology, digits, rules).ok())
+    }
+}
 
 impl PrefixMapping {
     /// The rules that are in force for a rebalance with these options. Drained services don't count,
-    /// and held and put-locked ones count with their loads. The caps leave room for each replica that is down.
+    /// and held ones count with their loads, as do closed ones below their bands. Replicas that can't move may
+    /// force a plan above these caps: [`Plan::rules`](crate::Plan::rules) has those that it reaches.
     ///
     /// # Examples
     ///
@@ -31,12 +60,16 @@ impl PrefixMapping {
     pub fn rules_in_force(&self, topology: &Topology, options: &RebalanceOptions) -> RulesInForce {
         let options = options.clone().with_drains_first(topology);
         let drained: Vec<_> = options.drain.iter().flat_map(|name| topology.select(name)).collect();
-        let topology = self.closing(topology).drained(&drained);
-        Held::new(self, &topology, &options.hold, &[]).rules_of_rebalance(
-            self.implied_rules(options.rules),
-            &options.hold,
-            &options.hold_bases,
-        )
+        let rules_on = |topology: &Topology| {
+            Held::new(self, topology, &options.hold)
+                .rules_in_force(self.implied_rules(options.rules))
+        };
+        let shares_on = |topology: &Topology| {
+            let held = Held::new(self, topology, &options.hold);
+            held.shares_of_check(rules_on(topology), options.tolerance).ok()
+        };
+        let topology = self.closing(Cow::Owned(topology.drained(&drained)), shares_on);
+        rules_on(&topology).reaching_shares(|| shares_on(&topology))
     }
 }
 
@@ -49,11 +82,12 @@ impl Goal {
         topology: &Topology,
     ) -> RulesInForce {
         if !self.rules().has_default_caps() {
-            return self.rules().in_force(topology, mapping.digits());
+            return RulesInForce::stated(self.rules());
         }
         match self {
-            Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[])
-                .rules_of_rebalance(options.rules, &options.hold, &options.hold_bases),
+            Self::Rebalance(options) => {
+                Held::new(mapping, topology, &options.hold).rules_in_force(options.rules)
+            }
             Self::Decommission { services, options } => {
                 let drained = Names::new(topology, self.drained_names());
                 let leaving = Names::new(topology, services);
@@ -100,7 +134,7 @@ fn fixed_replicas(
     let named = held.iter().chain(leaving).filter_map(|name| topology.find(name));
     let is_closed = |&index: &ServiceIndex| {
         let service = topology.at(index);
-        !service.is_available() || service.is_put_locked()
+        !service.is_available() || service.is_closed()
     };
     for index in topology.by_location().iter().copied().filter(is_closed).chain(named) {
         if !drained.contains(topology.at(index).address()) {
@@ -126,18 +160,11 @@ fn fixed_replicas(
         let kept = distinct(row)
             .filter(|name| is_fixed[name.index()] && !(is_freed && is_leaving[name.index()]))
             .map(|name| services[name.index()]);
-        let mut replicas = Vec::new();
         for replica in kept {
             match replica {
                 Some(service) => *fixed.loads.entry(service).or_default() += 1,
                 None => fixed.unlisted += 1,
             }
-            if is_freed {
-                replicas.push(replica);
-            }
-        }
-        if is_freed {
-            fixed.rows.insert(replicas);
         }
     }
     fixed

@@ -11,5 +11,6 @@ pub use certificate::{Certificate, CertificateError};
 pub use goal::Goal;
 
 pub(crate) use certificate::{
-    CountedBands, Counts, DOMAIN_WEIGHT, Potentials, Role, SERVICE_WEIGHT, Terms, WrongResult,
+    CountedBands, Counts, DOMAIN_WEIGHT, EXCESS_WEIGHT, Potentials, Role, SERVICE_WEIGHT, Terms,
+    WrongResult,
 };

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::cluster::{PREFIXES, Topology};
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
-use crate::planner::{RebalanceError, Tally, Task, order};
+use crate::planner::{RebalanceError, Solved, Tally, Task, order};
 use crate::proof::Goal;
 use crate::util::{Limit, distinct_sorted};
 
@@ -88,10 +88,10 @@ impl PrefixMapping {
         topology: &Topology,
         options: &RebalanceOptions,
     ) -> Result<Curve, RebalanceError> {
-        let topology = &*self.limiting(topology);
         let goal = Goal::Rebalance(self.options_of_plan(topology, options)?);
-        let task = Task::repairing(self, topology, goal)?;
-        let changes = task.solve(task.survey()).changes;
+        let Solved { task, solution, .. } =
+            Task::repairing(self, topology, &goal)?.solved(usize::MAX);
+        let changes = solution.changes;
         let mut tally = Tally::new(&task);
         let mut points = vec![CurvePoint::of(&tally)];
         order(&task.cluster(), &changes).for_each_portion(|portion| {

@@ -18,7 +18,7 @@ use crate::util::{Brief, debug_struct, padded, plural, serialize_object};
 
 /// The options of [`PrefixMapping::lose`].
 ///
-/// With serde, they are an object with the keys `rules`, `tolerance`, `hold_bases` and `temporary`.
+/// With serde, they are an object with the keys `rules`, `tolerance`, `hold`, `hold_bases` and `temporary`.
 /// An absent key has its default, and an unknown key is an error.
 #[must_use]
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -26,6 +26,8 @@ use crate::util::{Brief, debug_struct, padded, plural, serialize_object};
 pub struct LossOptions {
     rules: Rules,
     tolerance: Tolerance,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    hold: Vec<String>,
     #[serde(with = "short_names")]
     hold_bases: Vec<Base>,
     #[serde(rename = "temporary")]
@@ -36,7 +38,13 @@ impl LossOptions {
     /// Options for a permanent loss, after which the other services take over according to these
     /// rules.
     pub const fn new(rules: Rules) -> Self {
-        Self { rules, tolerance: Tolerance::ZERO, hold_bases: Vec::new(), is_temporary: false }
+        Self {
+            rules,
+            tolerance: Tolerance::ZERO,
+            hold: Vec::new(),
+            hold_bases: Vec::new(),
+            is_temporary: false,
+        }
     }
 
     /// Sets how far a load can be outside its share, as a part of the share. The default is 0.
@@ -45,10 +53,15 @@ impl LossOptions {
         self
     }
 
+    /// Adds services that keep their replicas and get no new ones, as with [`RebalanceOptions::hold`]. The
+    /// default is none.
+    pub fn hold(mut self, services: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        self.hold.extend(services.into_iter().map(|name| name.as_ref().to_owned()));
+        self
+    }
+
     /// Adds bases that keep their services when others take over, as with
     /// [`RebalanceOptions::hold_bases`]. The default is none.
-    ///
-    /// To hold services, make them [put-locked](crate::Service::is_put_locked) in the topology.
     pub fn hold_bases(mut self, bases: impl IntoIterator<Item = Base>) -> Self {
         self.hold_bases.extend(bases);
         self
@@ -283,20 +296,18 @@ impl PrefixMapping {
     ) -> Result<Loss, RebalanceError> {
         let LossOptions { rules, tolerance, is_temporary, .. } = *options;
         let rules = self.rules_of_plan(rules)?;
-        let topology = &*self.limiting(topology);
         let (mapping, places) = self.located(topology);
         let degraded = topology.with_down(services);
         let check_options = CheckOptions::new(rules).tolerance(tolerance);
         let meanwhile = mapping.check(&degraded, &check_options);
 
-        // Maximum loads that are too small still allow a part of the repair.
-        let is_hopeless = meanwhile.unsatisfiable().is_some_and(|proof| proof.max_load.is_none());
-        let takeover = if is_temporary || is_hopeless {
+        let takeover = if is_temporary {
             None
         } else {
             let held_bases = options.hold_bases.iter().copied().chain(mapping.missing_bases());
             let repair = RebalanceOptions::new(rules)
                 .tolerance(tolerance)
+                .hold(&options.hold)
                 .hold_bases(held_bases)
                 .dead(DeadBases::Leave);
             let outlook = |plan| {

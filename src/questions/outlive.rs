@@ -187,7 +187,6 @@ impl PrefixMapping {
         losses: u16,
         options: &RebalanceOptions,
     ) -> Result<Vec<Way>, RebalanceError> {
-        let topology = &*self.limiting(topology);
         let failure = Failure { level, losses };
         let mut setup =
             Setup::new(topology.clone(), self.clone(), self.options_of_plan(topology, options)?);
@@ -219,8 +218,11 @@ impl PrefixMapping {
                 setup.topology = larger.clone();
                 setup.options = options.clone().rules(rules);
                 let Some(outlook) = Outlook::of_setup(&setup)? else { continue };
-                // With held services or bases, the plan may not make every base survive.
-                if self.survives(&outlook, &larger, failure) {
+                // A repair has kept the number of replicas. With held services or bases, the plan may not make every
+                // base survive.
+                let has_rules =
+                    outlook.plan.rules().is_none_or(|kept| kept.replicas() == rules.replicas());
+                if has_rules && self.survives(&outlook, &larger, failure) {
                     placed.push(Way { additions, at_most_in: named_caps.clone(), outlook });
                 }
             }
@@ -255,7 +257,7 @@ impl PrefixMapping {
         let in_force = self.rules_in_force(topology, &options.clone().rules(default));
         // Whoever has stated a cap has chosen against the default, which can cost further moves.
         let is_as_cheap = options.rules.get_at_most(failure.level).is_none()
-            || in_force.cap(failure.level) == rules.stated_cap(failure.level);
+            || in_force.bare_cap(failure.level) == rules.stated_cap(failure.level);
         if is_as_cheap && in_force.tolerated(failure.level) >= failure.losses {
             default
         } else {

@@ -92,6 +92,14 @@ impl Case<'_> {
             Setting::Degradation(lost) => *rules = rules.degradation(*lost).ok()?,
             Setting::Replicas(replicas) => *rules = rules.with_replicas(*replicas).ok()?,
             Setting::MaxLoad(load) => *topology = topology.with_max_loads_raised(*load).into(),
+            Setting::Open(loads) => {
+                let disks = topology.select_all(loads.keys()).ok()?;
+                let open = |disk: Service| {
+                    let max_load = loads.get(disk.address()).copied();
+                    disk.with_max_load(max_load)
+                };
+                *topology = topology.with_each(&disks, open).into();
+            }
             Setting::MaxMoves(moves) => options.max_moves = Some(*moves),
             Setting::MaxMovesPerBase(moves) => options.max_moves_per_base = Some(*moves),
             Setting::NoLimit => {
@@ -205,7 +213,6 @@ impl Case<'_> {
         let mut closed = self.select(&[self.wish.emptied(), &self.options.drain].concat());
         if self.wish.is_bootstrap() {
             closed.extend(self.select(&self.options.hold));
-            closed.extend(self.topology.put_locked());
         }
         self.topology.drained(&closed)
     }
@@ -290,6 +297,6 @@ impl Case<'_> {
     /// Whether services or bases keep their replicas.
     pub(super) fn has_holds(&self) -> bool {
         let RebalanceOptions { hold, hold_bases, .. } = &self.options;
-        !hold.is_empty() || !hold_bases.is_empty() || self.topology.put_locked().next().is_some()
+        !hold.is_empty() || !hold_bases.is_empty() || self.topology.has_closed()
     }
 }

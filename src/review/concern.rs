@@ -33,7 +33,7 @@ pub enum Concern {
     Waiting,
     /// Bases have too few replicas up to be changed.
     WithoutQuorum,
-    /// Replicas are down, and the maximum loads leave room only for their repair, or for a part of it.
+    /// Replicas are missing, and the cluster has room only for their repair, or for a part of it.
     NoRoom,
     /// Bases are missing after the plan.
     Missing,
@@ -87,9 +87,6 @@ pub enum Concern {
     /// A service is too full on the way. This is a warning if it exceeds its maximum load while the plan
     /// runs. It is a note if a limited plan leaves it above its band, to help bases in danger.
     Peak,
-    /// Put locks keep services above the bands that they would have without the locks. This is a
-    /// warning only for a check, and for a rebalance that changes nothing.
-    Lock,
     /// A check finds uneven loads on held services.
     Hold,
 }
@@ -117,7 +114,7 @@ impl Concern {
             Self::DataLoss | Self::LargerDataLoss | Self::QuorumLoss | Self::LargerLoss | Self::Waves
             | Self::Evacuation | Self::Waiting | Self::WithoutQuorum | Self::Missing | Self::Removals
             | Self::Room | Self::NoSize | Self::OddWeight | Self::Location | Self::Peak | Self::Gone => Blocks::Step,
-            Self::Unfinished | Self::Lock => Blocks::StalledStep,
+            Self::Unfinished => Blocks::StalledStep,
             Self::NoRoom => Blocks::Plan,
             Self::Absent | Self::LooseCap | Self::DataAtRisk | Self::WorstLoss | Self::Limit
             | Self::NewDomain | Self::Load | Self::Balance | Self::EmptyHost | Self::Refill | Self::Hold => Blocks::Nothing,
@@ -168,7 +165,6 @@ impl Concern {
             Self::Refill => "drain",
             Self::Gone => "gone",
             Self::Peak => "peak",
-            Self::Lock => "lock",
             Self::Hold => "hold",
         }
     }

@@ -45,7 +45,7 @@ impl Case<'_> {
         let mut review = Review {
             only_repairs: self.only_repairs(&plan),
             repair: None,
-            safety: Safety::new(before, result, &judged),
+            safety: Safety::new(before, result, &plan, &judged),
             plan: match &self.shared.namespace {
                 Some(name) => plan.with_namespace(name),
                 None => plan,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
+use std::num::NonZeroU32;
 
 use serde::Serialize;
 
@@ -34,6 +35,8 @@ pub enum Setting {
     Replicas(u16),
     /// Raise all lower maximum loads to this number.
     MaxLoad(u64),
+    /// Open nearly full disks by a maximum load for each, by address. At its present load, a disk can swap bases.
+    Open(BTreeMap<String, NonZeroU32>),
     /// The maximum number of moves.
     MaxMoves(usize),
     /// The maximum number of moves of each base.

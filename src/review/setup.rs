@@ -222,12 +222,11 @@ impl Setup {
             options.retain_holds(|_| false);
         }
 
-        let topology = self.mapping.limiting(&self.topology_for(&wish)).into_owned();
+        let topology = self.topology_for(&wish);
         // A repair can't wait for their locations, and must not use them.
         if !wish.is_check() {
             options.hold.extend(self.unlocated(&wish));
         }
-        options.drain.extend(topology.to_close(&options.hold));
         let mut heirs = Vec::new();
         for (listed, weighted) in self.topology.services().iter().zip(topology.services()) {
             if listed.weight() != weighted.weight() {

@@ -1,7 +1,7 @@
 //! The warnings of a plan that was made earlier.
 
 use super::case::{Case, Shared};
-use super::{Concern, Drawback, Wish};
+use super::{Drawback, Wish};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
@@ -39,12 +39,6 @@ impl Plan {
         let feasible = case.with_obstacles(self.clone(), Vec::new());
         let review = case.judge(feasible).ranked();
 
-        let mut warnings: Vec<_> =
-            review.warnings().cloned().map(Drawback::without_proposals).collect();
-        if rules.is_none() {
-            // This depends on the rules, and a plan without a goal has none.
-            warnings.retain(|warning| warning.concern != Concern::Lock);
-        }
-        Ok(warnings)
+        Ok(review.warnings().cloned().map(Drawback::without_proposals).collect())
     }
 }

@@ -33,17 +33,16 @@ fn the_check_agrees_on_the_instances_of_the_planner() {
     for_all(4_000, satisfiable(Size::SMALL).mostly_default().with_max_loads(), test);
 }
 
-/// The maximum loads of `r2` loosen the cap of racks. So `r2` keeps its bare cap, and `r1` has a floor.
+/// The maximum loads of `r2` leave 10 bases no room there.
 #[test]
-fn the_check_agrees_on_bare_caps_and_floors() {
+fn the_check_counts_the_bases_above_a_default_cap_only_if_fewer_are_possible() {
     let topology = notation::topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v<2 d#id=r2.h4.v<4");
-    let mapping = notation::mapping(1, "0: c d | 1: a c | 2: a b | 3: d | 4: d id");
+    let mapping = notation::filled(1, &["a", "b"], "0: c d | 1: a c | 3: d | 4: d id");
     let rules = Rules::new(2).unwrap();
-    let report = mapping.check(&topology, &CheckOptions::new(rules));
-    assert_eq!(
-        [BreachKind::Crowded, BreachKind::BelowFloor].map(|kind| report.count(kind)),
-        [1, 1]
-    );
+    let crowded = |mapping: &PrefixMapping| {
+        mapping.check(&topology, &CheckOptions::new(rules)).count(BreachKind::Crowded)
+    };
+    assert_eq!([crowded(&mapping), crowded(&notation::mapping(1, "0: c d | 1: a b"))], [13, 0]);
     assert_agrees(&topology, &mapping, rules, 1);
 }
 
@@ -178,7 +177,7 @@ impl<'a> Recount<'a> {
             loads: services.map(|service| (service.address().to_owned(), 0)).collect(),
             tolerated: [Some(u32::MAX); 4],
         };
-        let caps = Caps::new(topology, mapping.digits(), rules);
+        let caps = Caps::new(topology, mapping.digits(), rules).judging(mapping);
         for (base, row) in mapping {
             let address_of = |name| find(topology, name).map_or(name, Service::address);
             let addresses = row.map(address_of).collect_vec();
@@ -191,16 +190,6 @@ impl<'a> Recount<'a> {
     fn add_breaches(&mut self, base: Base, addresses: &[&str], caps: &Caps<'_>) {
         let standing = Standing::of(addresses.iter().copied(), caps);
         let mut counts = standing.breaches.clone();
-        let known = addresses.iter().unique().filter_map(|address| find(self.topology, address));
-        let known = known.collect_vec();
-        if caps.floors.is_exceeded(&known, self.topology) {
-            counts.insert("crowded", 1);
-        }
-        // Only a base with all its replicas on available services can miss a floor.
-        let available = known.iter().filter(|service| domains::is_available(service)).count();
-        if [available, addresses.len()] == [usize::from(caps.rules.replicas()); 2] {
-            counts.insert("below_floor", caps.floors.is_missed(&known, self.topology).into());
-        }
         if standing.replicas > 0 && !standing.has_quorum() {
             counts.insert("without_quorum", 1);
             counts.insert("dead", usize::from(standing.up == 0));

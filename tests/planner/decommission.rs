@@ -4,8 +4,8 @@ mod strategies;
 
 use itertools::Itertools;
 use meta0::{
-    Base, BootstrapOptions, DecommissionError, DecommissionOptions, Digits, Plan, PrefixMapping,
-    Rules, Tolerance, Topology,
+    Base, BootstrapOptions, DecommissionError, DecommissionOptions, Digits, Level, Plan,
+    PrefixMapping, Rules, Tolerance, Topology,
 };
 
 use crate::examples::vectors::vectors;
@@ -15,7 +15,7 @@ use crate::notation::{
     self, base, decommissioning, digits, mapping, rebalancing, rules, show, topology,
 };
 use crate::oracle::{self, DecommissionCost};
-use crate::{bands, default_caps, domains, figures};
+use crate::{bands, domains, figures};
 
 /// The input of a decommission.
 struct Request<'a> {
@@ -70,13 +70,7 @@ impl<'a> Request<'a> {
 
         // Services that lose only some bases keep their shares.
         let drained = if self.bases.is_none() { self.services.clone() } else { Vec::new() };
-        let kept = bands::Kept::decommission(
-            mapping,
-            topology,
-            (rules, tolerance),
-            &self.services,
-            self.bases,
-        );
+        let kept = bands::Kept::of(plan, mapping, topology, rules);
         let caps = Caps::keeping(topology, before.digits(), rules, drained.clone(), &kept);
         for base in before.digits().bases() {
             self.judge_base(base, &before, &after, &caps);
@@ -150,20 +144,9 @@ fn assert_matches_oracle(instance: Instance, seed: u64) {
     let request = Request::drawn(&instance, &leavers);
     let plan = request.plan();
     let least = request.least_cost();
-    let Request { mapping, topology, rules, .. } = request;
-    // A replica that is down exceeds the default caps if it has to.
-    if least.is_none()
-        && !matches!(plan, Err(DecommissionError::NowhereToGo { .. }))
-        && judge::has_max_loads(topology)
-        && leavers.bases.as_ref().is_none_or(|bases| !bases.is_empty())
-        && judge::has_down(mapping, topology, |name| request.services.contains(&name))
-    {
-        let uncapped = Request { rules: default_caps::without(topology, rules), ..request };
-        assert_eq!(plan.is_ok(), uncapped.least_cost().is_some(), "{leavers:?}: {plan:?}");
-        if let Ok(plan) = plan {
-            uncapped.judge(&plan);
-        }
-        return;
+    // `placement::prices` judges a repair.
+    if plan.as_ref().is_ok_and(judge::lacks_room) {
+        return assert_eq!(least, None, "{leavers:?}");
     }
     let cost = plan.as_ref().ok().map(|plan| request.judge(plan));
     assert_eq!(cost, least, "{leavers:?}: {:?}", plan.err());
@@ -185,6 +168,24 @@ fn the_oracle_confirms_each_refusal_and_each_empty_plan() {
     let small = satisfiable(Size::SMALL).every(3, Size::TINY).mostly_default();
     let idle = small.only(|instance, seed| !has_changes(instance, seed));
     for_all(12_800, idle.with_rare(&[15_617]), assert_matches_oracle);
+}
+
+#[test]
+fn unknown_replicas_are_replaced_although_spread_and_a_maximum_load_keep_the_others() {
+    let topology = &topology("a=v0*2 b=s2.r0.h0.v0<6 c=r1.h0.v0 d=r0.h1.v0 e=h2.v0*3");
+    let rows = "0: b e | 1: e | 2: d e | 3: b e x | 4: b d | 5: e | 6: b d | 7: b d x | 8: d e x | 9: b e | \
+                A: b d | B: b | C: b x | D: b e x | E: d | F: d e x";
+    let request = Request {
+        mapping: &mapping(1, rows),
+        topology,
+        services: vec!["d", "x"],
+        bases: Some(&["3", "7", "8", "D"].map(|name| base(digits(1), name))),
+        rules: Rules::new(3).unwrap().level(Level::Host).spread(true),
+        tolerance: Tolerance::ZERO,
+    };
+    assert_eq!(request.least_cost(), None);
+    let plan = request.plan().unwrap();
+    assert_eq!(plan.changes().map(|change| change.from).collect_vec(), [Some("x"); 3]);
 }
 
 #[test]

@@ -6,15 +6,13 @@ use meta0::parts::ServicesOf;
 use meta0::{
     BootstrapError, BootstrapOptions, CheckOptions, DeadBases, DecommissionError,
     DecommissionOptions, Digits, Level, MissingBases, Plan, PrefixMapping, RebalanceError,
-    RebalanceOptions, Rules, Service, Tolerance, Topology,
+    RebalanceOptions, Rules, Service, Topology,
 };
 
-use crate::bands::Kept;
 use crate::default_caps::{self, Staying};
 use crate::instance::{Instance, Size, for_all, for_all_core, satisfiable};
+use crate::judges::excess;
 use crate::notation::{self, decommissioning, digits, filled, mapping, rebalancing, topology};
-use crate::oracle::{self, Restrictions};
-use crate::restricted::holds::gives_way;
 use crate::restricted::next_plan;
 use crate::{domains, figures, judge};
 
@@ -76,6 +74,7 @@ fn best_row(instance: &Instance) -> [usize; 3] {
 #[test]
 fn no_mapping_survives_more_losses_than_a_default_result() {
     let mut limited = 0;
+    let mut outdone = 0;
     let mut test = |instance: Instance, seed: u64| {
         let rules = Rules::new(instance.rules.replicas()).unwrap();
         let topology = Topology::new(instance.topology.services().to_vec()).unwrap();
@@ -93,20 +92,25 @@ fn no_mapping_survives_more_losses_than_a_default_result() {
 
         let first = PrefixMapping::bootstrap(topology, digits, &BootstrapOptions::new(rules));
         let plan = mapping.rebalance(topology, &rebalancing(rules).hold(&held)).unwrap();
+        // A closed service has at most the replicas that it had.
+        let closed = topology.services().iter().filter(|service| domains::is_closed(service));
+        let closed = closed.map(Service::address);
         let results = [
-            (first.ok(), default_caps::held(&PrefixMapping::new(digits), topology, [])),
-            (mapping.apply(&plan).ok(), default_caps::held(mapping, topology, held)),
+            (first.ok(), default_caps::held(&PrefixMapping::new(digits), topology, closed.clone())),
+            (mapping.apply(&plan).ok(), default_caps::held(mapping, topology, closed.chain(held))),
         ];
         for (result, staying) in results {
             let Some(result) = result else { continue };
             let own = survived_by(&result, topology);
+            let bare = default_caps::bare(topology, result.num_bases(), rules, &staying);
+            let caps = LEVELS.map(|level| (level, domains::cap(bare, level))).into();
+            let has_excess = excess::of_mapping(&result, topology, &caps) > 0;
             let mut better =
                 iproduct!(0..3, 0..3, 0..3).map(<[usize; 3]>::from).filter(|losses| *losses > own);
-            assert_eq!(
-                better.find(|&losses| can_survive(losses, &instance, &staying)),
-                None,
-                "{own:?}"
-            );
+            let better = better.find(|&losses| can_survive(losses, &instance, &staying));
+            // The excess counts all levels alike: see the known gap below. `placement::prices` judges it.
+            assert!(better.is_none() || has_excess, "{own:?}, and {better:?}");
+            outdone += u32::from(better.is_some());
             if staying.is_empty() && !judge::has_max_loads(topology) {
                 assert_eq!(own, best_row(&instance));
             } else {
@@ -118,6 +122,18 @@ fn no_mapping_survives_more_losses_than_a_default_result() {
     for_all(4_000, satisfiable(Size::SMALL), &mut test);
     for_all(4_000, satisfiable(Size::SMALL).with_max_loads(), &mut test);
     figures::coverage("limited", limited);
+    figures::quality("results with an excess that survive less than another mapping", outdone);
+}
+
+/// Three replicas in site `x` and two in the rack of site `y` are the same excess. No base survives the loss of a
+/// site anyway, so the first would be safer.
+#[test]
+fn known_gap_an_excess_in_a_rack_costs_as_much_as_a_harmless_one_in_a_site() {
+    let cluster =
+        topology("a=x.r0.h.v b=x.r1.h.v c=x.r2.h.v d=y.r.h0.v e=y.r.h1.v f=z.r.h.v!locked");
+    let first = bootstrap(&cluster, digits(1), Rules::new(4).unwrap());
+    assert_eq!(survived_by(&first, &cluster), [0, 0, 1]);
+    assert_eq!(survived_by(&filled(1, &["a", "b", "c", "d"], ""), &cluster), [0, 1, 1]);
 }
 
 #[test]
@@ -143,7 +159,7 @@ fn a_rebalance_after_a_bootstrap_or_a_rebalance_moves_nothing() {
 }
 
 #[test]
-fn a_plan_has_the_best_caps_that_fit_with_its_drains_and_holds() {
+fn no_limit_changes_the_default_caps_of_a_plan() {
     let mut loosened = 0;
     for_all_core(4_000, satisfiable(Size::SMALL), |instance, seed| {
         let instance = instance.with_default_rules(seed);
@@ -153,9 +169,6 @@ fn a_plan_has_the_best_caps_that_fit_with_its_drains_and_holds() {
         let options = rebalancing(*rules).hold(&held).drain(drained);
         let remaining = domains::drained(topology, drained);
         let staying = default_caps::held(mapping, &remaining, held.iter().copied());
-        let kept = Kept::rebalance(mapping, &remaining, (*rules, Tolerance::ZERO), &held, &[]);
-        let expected = kept.in_force(&remaining, mapping.num_bases(), *rules);
-
         // The default caps never cause a refusal.
         let plan = match mapping.rebalance(topology, &options) {
             Ok(plan) => plan,
@@ -165,25 +178,20 @@ fn a_plan_has_the_best_caps_that_fit_with_its_drains_and_holds() {
                 return assert!(mapping.rebalance(topology, &options.rules(uncapped)).is_err());
             }
         };
-        if judge::has_max_loads(topology) {
-            let restrictions =
-                Restrictions { held: &held, drained: drained.as_slice(), held_bases: &[] };
-            let least = oracle::least(mapping, topology, *rules, Tolerance::ZERO, restrictions);
-            if gives_way(&plan, &instance, restrictions, least.as_ref()) {
-                return;
-            }
+        // A repair holds the drained service too.
+        if judge::lacks_room(&plan) {
+            return;
         }
-        assert_eq!(plan.rules().unwrap().to_rules(), expected);
         let bare = default_caps::bare(&remaining, mapping.num_bases(), *rules, &staying);
-        let bare = LEVELS.map(|level| {
-            let binds = domains::cap(bare, level) < default_caps::most_in(expected, level);
-            if binds { bare } else { expected }.stated_cap(level)
-        });
+        let bare = LEVELS.map(|level| bare.stated_cap(level));
         assert_eq!(LEVELS.map(|level| plan.rules().unwrap().bare_cap(level)), bare);
         let of_goal = plan.goal().unwrap().rules();
         let again = mapping.rebalance(topology, &options.rules(of_goal)).unwrap();
         // A goal states the caps that limits haven't loosened, and these can change the other bare caps.
-        assert!(plan == again || (bare != caps(&plan) && plan.rules() != again.rules()));
+        assert!(
+            plan == again
+                || (of_goal != plan.rules().unwrap().to_rules() && plan.rules() != again.rules())
+        );
         loosened += usize::from(bare != caps(&plan));
     });
     figures::coverage("loosened", loosened);

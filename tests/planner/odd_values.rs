@@ -285,3 +285,28 @@ fn use_plan(text: &str, before: &PrefixMapping) -> Result<(), AnyError> {
     attempt(plan.undo_on(&now, &cluster).map(|(undo, _)| undo.to_json()));
     Ok(())
 }
+
+#[test]
+fn a_row_that_is_longer_than_the_rules_want_has_a_repair_under_a_maximum_load() {
+    let cluster = crate::notation::topology(
+        "a=n.r2.h4.v b=n.r1.h3.v!down c=n.r0.h1.v!down d=n.r0.h4.v<5 e=n.r2.h5.v!down f=q.r0.h0.v",
+    );
+    let mapping = crate::notation::filled(1, &["a", "b", "c", "e", "f"], "");
+    let options = meta0::RebalanceOptions::new(meta0::Rules::new(3).unwrap().spread(true));
+    let plan = mapping.rebalance(&cluster, &options).unwrap();
+    assert_eq!(plan.moves(), 5);
+    plan.verify(&mapping, &cluster).unwrap();
+}
+
+#[test]
+fn waves_are_divided_for_another_mapping_on_a_topology_that_lacks_a_service() {
+    use crate::notation::{digits, filled, topology};
+
+    let cluster = topology("a=r1.h1.v b=r1.h2.v c=r2.h3.v d=r2.h4.v e=r3.h5.v");
+    let options = meta0::RebalanceOptions::default().drain(["a", "c"]);
+    let plan = filled(1, &["a", "c", "e"], "").rebalance(&cluster, &options).unwrap();
+    let (other, fewer) =
+        (meta0::PrefixMapping::new(digits(2)), cluster.without_named(["b", "d"]).unwrap());
+    assert_eq!(plan.clone().max_per_wave(3, &other, &fewer).moves(), 32);
+    assert_eq!(plan.max_per_live_service(3, &other, &fewer).moves(), 32);
+}

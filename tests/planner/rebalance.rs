@@ -92,7 +92,15 @@ fn rules_that_cannot_be_satisfied_are_refused() {
         let plan = instance.mapping.rebalance(&instance.topology, &rebalancing(instance.rules));
         let is_repair = plan.as_ref().is_ok_and(judge::lacks_room);
         assert_eq!(plan.is_ok() && !is_repair, instance.is_satisfiable());
-        assert!(!is_repair || judge::has_down(&instance.mapping, &instance.topology, |_| true));
+        let is_short = |(_, row): (_, meta0::parts::ServicesOf<'_>)| {
+            row.unique().count() < instance.rules.replicas().into()
+        };
+        let lacks_replicas = instance.mapping.resolve(&instance.topology).iter().any(is_short);
+        assert!(
+            !is_repair
+                || lacks_replicas
+                || judge::has_down(&instance.mapping, &instance.topology, |_| true)
+        );
     });
 }
 

@@ -1,5 +1,6 @@
 //! Services: the meta1 servers that hold the bases.
 
+mod closed;
 mod sizes;
 
 use std::fmt;
@@ -19,8 +20,8 @@ pub(crate) use sizes::{WeightOrigin, has_unweighed, scale_weights, weigh_by_size
 /// A meta1 server: its address, location, score and state.
 ///
 /// An *available* service is up and has a score above 0. Only available services should hold bases.
-/// If a service is *down*, nothing can be copied from it either. If it is *put-locked*, it keeps
-/// its bases and gets no new ones.
+/// If a service is *down*, nothing can be copied from it either. If it is put-locked or nearly full, it is
+/// [closed](Service::is_closed): it gets no bases, and may give some away.
 ///
 /// [`Service::with_size`] or [`Service::with_weight`] gives larger services more bases, and
 /// [`Service::with_max_load`] limits their number.
@@ -79,6 +80,12 @@ pub struct Service {
     /// The whole per cent of the volume that are free, if it is nearly full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     free_space: Option<u8>,
+    /// Whether the volume is nearly full, and `max_load` is that of a rack, a site or all services.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    common_max_load: bool,
+    /// In the topology of a plan or a check: the load of a closed service, if it is below its plain band.
+    #[serde(skip)]
+    closed_at: Option<u32>,
     /// The number of services that share the size of this one, since they have the same volume.
     #[serde(default = "default_weight", skip_serializing_if = "is_one")]
     shared_by: NonZeroU16,
@@ -188,6 +195,8 @@ impl Service {
             weight: default_weight(),
             max_load: None,
             free_space: None,
+            common_max_load: false,
+            closed_at: None,
             shared_by: NonZeroU16::MIN,
             size: None,
             listed_score: None,
@@ -319,7 +328,7 @@ impl Service {
     ///
     /// Its [share](crate::reports::Shares) and its band end there, and other services get the rest. No plan
     /// ends with more bases on the service, unless it had them before. If the replicas don't fit,
-    /// the error has the smallest maximum that works.
+    /// the error has the smallest maximum that works. A maximum opens a nearly [full](Service::with_free_space) disk.
     ///
     /// # Examples
     ///
@@ -344,40 +353,8 @@ impl Service {
     #[must_use]
     pub const fn with_max_load(mut self, bases: Option<NonZeroU32>) -> Self {
         self.max_load = bases;
+        self.common_max_load = false;
         self
-    }
-
-    /// Sets the whole per cent of the volume that are free, as in OpenIO's `stat.space`.
-    ///
-    /// Below [`Service::LOW_SPACE`], each operation gives the service its present load as its
-    /// [maximum](Service::with_max_load), unless it has one. Without any replica, it counts as drained.
-    ///
-    /// # Examples
-    ///
-    /// ```
-    #[doc = crate::util::example!(mapping)]
-    ///
-    /// let moves = |percent| {
-    ///     let larger = cluster.with(host(5).with_free_space(percent)).unwrap();
-    ///     mapping.rebalance(&larger, &RebalanceOptions::new(rules)).unwrap().moves()
-    /// };
-    /// assert_eq!([moves(5), moves(4)], [9, 0]);
-    /// # Ok::<(), meta0::AnyError>(())
-    /// ```
-    #[must_use]
-    pub fn with_free_space(self, percent: u8) -> Self {
-        Self { free_space: Some(percent).filter(|&percent| percent < Self::LOW_SPACE), ..self }
-    }
-
-    /// The [free space](Service::with_free_space), if it is low, and the service could get replicas otherwise.
-    #[must_use]
-    pub fn low_space(&self) -> Option<u8> {
-        self.free_space.filter(|&percent| percent < Self::LOW_SPACE && self.is_open())
-    }
-
-    /// Whether the volume is nearly full, and no maximum load says how many bases it may have.
-    pub(crate) fn lacks_limit(&self) -> bool {
-        self.low_space().is_some() && self.max_load.is_none()
     }
 
     /// The address, usually `ip:port`.
@@ -403,7 +380,7 @@ impl Service {
         &self.location
     }
 
-    /// The score. 0 or less means unavailable.
+    /// The score. 0 or less means [unavailable](Service::is_available).
     #[doc(alias = "get_score")]
     #[must_use]
     pub const fn score(&self) -> i64 {
@@ -429,8 +406,9 @@ impl Service {
         self.max_load
     }
 
-    /// The smaller of a load and the maximum load.
+    /// The smaller of a load and the highest one that a plan may leave.
     pub(crate) fn limit(&self, load: u64) -> u64 {
+        let load = self.closed_at.map_or(load, |closed_at| load.min(closed_at.into()));
         self.max_load.map_or(load, |max_load| load.min(max_load.get().into()))
     }
 
@@ -440,19 +418,11 @@ impl Service {
         self.up
     }
 
-    /// Whether the service may hold bases: it is up and its score is above 0.
+    /// Whether the service may hold bases: it is up and its score is above 0. OpenIO gives a nearly
+    /// [full](Service::with_free_space) disk the score 0, so such a service is available unless it is drained.
     #[must_use]
     pub const fn is_available(&self) -> bool {
-        self.up && self.score > 0
-    }
-
-    /// Whether the service keeps its bases and gets no new ones. Plans treat it as held.
-    ///
-    /// Only an available service is put-locked: `false` if it is unavailable, whatever
-    /// [`Service::with_put_locked`] has set. Its load counts as its [share](crate::reports::Shares).
-    #[must_use]
-    pub const fn is_put_locked(&self) -> bool {
-        self.put_locked && self.is_available()
+        self.up && (self.score > 0 || (self.is_nearly_full() && self.listed_score.is_none()))
     }
 }
 

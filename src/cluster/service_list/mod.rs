@@ -282,7 +282,11 @@ impl ServiceList {
             .with_slots(fields.get(&["tag.slots", "Slots", "slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
-            .with_free_space(read_free_space(fields))
+            .with_free_space(if score <= 0 && is_locked(fields) {
+                100
+            } else {
+                read_free_space(fields)
+            })
             .with_max_load(read_max_load(address, fields)?);
         if fields.first(&WEIGHT_KEYS) == Some(Field::Absent) {
             service.unset_number(WeightOrigin::Blank);
@@ -480,6 +484,13 @@ fn is_locked_for_put_alone(fields: &Fields<'_>) -> bool {
     let lock = |key, part| fields.get_or_part(key, "Locks", part).boolean();
     // The scores decide, so a lock that can't be read is not an error.
     lock("tag.putlock", "put") == Ok(Some(true)) && lock("tag.getlock", "get") == Ok(Some(false))
+}
+
+/// A lock at the score 0 is a person's wish to empty the service, however full its disk is.
+fn is_locked(fields: &Fields<'_>) -> bool {
+    let locks =
+        [fields.get(&["tag.lock", "Locked"]), fields.get_or_part("tag.putlock", "Locks", "put")];
+    locks.into_iter().any(|lock| lock.boolean() == Ok(Some(true)))
 }
 
 impl IntoIterator for ServiceList {

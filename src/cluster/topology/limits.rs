@@ -7,6 +7,7 @@ use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 
 use super::{Domain, Topology, TopologyError};
+use crate::cluster::ServiceIndex;
 use crate::cluster::location::Level;
 use crate::cluster::rules::Rules;
 use crate::util::bisect;
@@ -122,8 +123,22 @@ impl Topology {
         self.services.iter().any(|service| service.max_load().is_some())
     }
 
+    /// Whether the load of a closed service limits its share.
+    pub(crate) fn has_closed_loads(&self) -> bool {
+        self.services.iter().any(|service| service.closed_at().is_some())
+    }
+
+    /// The [closed](Service::is_closed) services, ascending by address.
+    pub(crate) fn closed(&self) -> impl Iterator<Item = ServiceIndex> + '_ {
+        self.numbered().filter(|(_, service)| service.is_closed()).map(|(index, _)| index)
+    }
+
+    pub(crate) fn has_closed(&self) -> bool {
+        self.closed().next().is_some()
+    }
+
     pub(crate) fn without_max_loads(&self) -> Self {
-        self.with_each(self.by_location(), |service| service.with_max_load(None))
+        self.with_each(self.by_location(), |service| service.with_common_max_load(None))
     }
 
     /// The same topology, in which all maximum loads below `least` rise to it.
@@ -132,7 +147,7 @@ impl Topology {
         let least = NonZeroU32::new(least).unwrap_or(NonZeroU32::MIN);
         let raised = self.with_each(self.by_location(), |service| {
             let max_load = service.max_load().map(|max_load| max_load.max(least));
-            service.with_max_load(max_load)
+            service.with_common_max_load(max_load)
         });
         match &self.joining {
             Some(_) => raised.with_joining_rules(self.joining_rules().with_max_loads_raised(least)),

@@ -126,6 +126,7 @@ struct KnownKeys {
     weight: Value,
     max_load: Value,
     free_space: Value,
+    common_max_load: Value,
     shared_by: Value,
     size: Value,
     listed_score: Value,

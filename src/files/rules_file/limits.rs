@@ -13,7 +13,7 @@ use super::values::{level_named, read_by_name, unquoted};
 use super::weights::number_in;
 use super::{Naming, RulesFile};
 use crate::cluster::topology::JoiningRules;
-use crate::cluster::{InputError, Level, RuleKey, Rules, Topology};
+use crate::cluster::{InputError, Level, RuleKey, Rules, ServiceIndex, Topology};
 use crate::plan::Plan;
 use crate::util::{Shown, flat, read_whole};
 
@@ -208,27 +208,48 @@ impl Naming<'_> {
     }
 
     fn with_max_loads(self, file: &RulesFile, topology: &Topology) -> Result<Topology, InputError> {
-        let topology = self
-            .mapping
-            .map_or_else(|| topology.clone(), |mapping| mapping.limiting(topology).into_owned());
         if file.max_load.is_empty() {
-            return Ok(topology);
+            return Ok(topology.clone());
         }
-        // A name overrides `*`, which overrides the list of services. Only a name lets a nearly full disk grow.
+        // A name overrides `*`, which overrides the list of services.
         let common_max = file.max_load.get(ALL_SERVICES).copied();
         let mut by_name = file.max_load.clone();
         by_name.remove(ALL_SERVICES);
-        let named = self.by_service(&by_name).map_err(|error| error.about(RuleKey::MaxLoad))?;
-        Ok(topology.with_edited(|services| {
-            for (service, named_max) in services.iter_mut().zip(named) {
-                let unnamed = match (service.low_space(), common_max) {
-                    (Some(_), Some(_)) => service.max_load().min(common_max),
-                    _ => common_max.or(service.max_load()),
+        let about = |error: InputError| error.about(RuleKey::MaxLoad);
+        let named = self.by_service(&by_name).map_err(about)?;
+        if topology.services().iter().any(|service| service.low_space().is_some()) {
+            by_name.retain(|name, _| !self.is_wider_than_a_host(name));
+        }
+        let own = self.by_service(&by_name).map_err(about)?;
+
+        Ok(topology.clone().with_edited(|services| {
+            for ((service, named_max), own_max) in services.iter_mut().zip(named).zip(own) {
+                let is_full = service.low_space().is_some();
+                let wide_max = named_max.or(common_max);
+                // A wider maximum neither opens a nearly full disk, nor lets an open one grow further.
+                *service = match (own_max, service.max_load()) {
+                    (Some(_), _) => service.clone().with_max_load(named_max),
+                    (None, Some(listed)) if is_full => service
+                        .clone()
+                        .with_common_max_load(Some(wide_max.map_or(listed, |max| max.min(listed)))),
+                    (None, listed) => service.clone().with_common_max_load(wide_max.or(listed)),
                 };
-                let max_load = named_max.or(unnamed);
-                *service = service.clone().with_max_load(max_load);
             }
         }))
+    }
+
+    /// Whether a name stands for a rack or a site. A pattern stands for each of its matches.
+    fn is_wider_than_a_host(self, name: &String) -> bool {
+        let is_wide = |name: &String| {
+            let ends_with_host = |&member: &ServiceIndex| {
+                let location = self.cluster.at(member).location();
+                let last = name.rsplit('.').next();
+                [Level::Host, Level::Volume].into_iter().any(|level| location.token(level) == last)
+            };
+            self.cluster.find(name).is_none()
+                && !self.cluster.select(name).iter().all(ends_with_host)
+        };
+        self.all(slice::from_ref(name)).unwrap_or_default().iter().any(is_wide)
     }
 
     /// The weights and maximum loads of a file that also apply to services which join later.

@@ -129,7 +129,7 @@ impl PrefixMapping {
     /// - *Spread*: each domain holds its [share](Shares) of each base, rounded down or up.
     /// - *Mixed*: a service shares its bases with about as many others as in a random placement.
     ///
-    /// Unavailable and [put-locked](crate::Service::is_put_locked) services get no replicas, and
+    /// Unavailable and [closed](crate::Service::is_closed) services get no replicas, and
     /// a check calls the result balanced. The same input gives the same
     /// mapping on every machine, and in every version unless the changelog says otherwise.
     ///
@@ -169,9 +169,14 @@ impl PrefixMapping {
         digits: Digits,
         options: &BootstrapOptions,
     ) -> Result<Self, Unsatisfiable> {
-        let open = topology.drained(&topology.without_limit());
-        let topology = with_put_locked_drained(&open);
-        let shares = Shares::new(&topology, digits, options.rules)?;
+        let mut shares = Shares::new(&with_closed_drained(topology), digits, options.rules)?;
+        if topology.has_closed() {
+            // Closed services count for the default caps, as in the check of the result.
+            let closed: Vec<_> = topology.closed().collect();
+            let empty = topology.with_each(&closed, |service| service.with_closed_at(Some(0)));
+            shares = Shares::new(&empty, digits, options.rules)?;
+        }
+        let topology = with_closed_drained(topology);
         let replicas = usize::from(options.rules.replicas());
 
         let segments = lay_out(&topology, &shares);
@@ -195,7 +200,7 @@ pub(crate) fn reject_unready(
     if unready.is_empty() {
         return Ok(());
     }
-    let topology = with_put_locked_drained(topology);
+    let topology = with_closed_drained(topology);
     let now = rules.in_force(&topology, digits);
     let ready = rules.in_force(&topology.with_each(&unready, Service::ready), digits);
     let Some(level) = ready.tighter_level(now) else { return Ok(()) };
@@ -222,9 +227,9 @@ fn with_evident_digits(mapping: PrefixMapping) -> PrefixMapping {
     PrefixMapping::from_table(mapping.digits(), mapping.boxed_names().to_vec(), width, table)
 }
 
-/// The topology in which put-locked services have no share, since they can't receive replicas.
-fn with_put_locked_drained(topology: &Topology) -> Cow<'_, Topology> {
-    let locked: Vec<_> = topology.put_locked().collect();
+/// The topology in which closed services have no share, since they can't receive replicas.
+fn with_closed_drained(topology: &Topology) -> Cow<'_, Topology> {
+    let locked: Vec<_> = topology.closed().collect();
     if locked.is_empty() {
         return Cow::Borrowed(topology);
     }

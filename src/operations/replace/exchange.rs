@@ -137,6 +137,6 @@ impl Task<'_> {
         let lacks_replica = kept_replicas < usize::from(self.replicas);
         // Only the second step knows which replicas lack room under the bare caps.
         let (kept, new) = (kept_places.iter().copied(), self.topology.place(new));
-        lacks_replica && self.caps_in_turn().all(|caps| caps.allows(&kept, new))
+        lacks_replica && self.free_caps().allows(&kept, new)
     }
 }

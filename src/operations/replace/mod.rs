@@ -32,10 +32,10 @@ use self::pairs::{NamePair, Pairs};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::operations::DecommissionError;
-use crate::operations::decommission::Placer;
 use crate::options::{DeadBases, DecommissionOptions, RebalanceOptions};
 use crate::plan::Plan;
-use crate::planner::{RebalanceError, Solution, Survey, Task, count_moves};
+use crate::plan::order::MoveLimits;
+use crate::planner::{Presets, RebalanceError, Solution, Solved, Survey, Task, count_moves};
 use crate::proof::Goal;
 use crate::util::plural;
 
@@ -109,7 +109,6 @@ impl PrefixMapping {
         pairs: impl IntoIterator<Item = (O, N)>,
         options: &ReplaceOptions,
     ) -> Result<Plan, ReplaceError> {
-        let topology = &*self.limiting(topology);
         let pairs: Vec<_> = pairs.into_iter().collect();
         let names: Vec<_> = pairs
             .iter()
@@ -130,10 +129,15 @@ impl PrefixMapping {
             return self.replace_only(topology, &names, &rebalance);
         }
 
-        let task = Task::new(self, topology, goal)?;
+        let task = Task::repairing(self, topology, &goal)?;
+        if task.lack_of_room.is_some() {
+            Pairs::resolve(&task, topology, &names)?;
+            return Ok(task.rebalance(MoveLimits::NONE)?);
+        }
+        let Solved { task, solution, .. } = task.solved(usize::MAX);
         let pairs = Pairs::resolve(&task, topology, &names)?;
         let planner = ReplacePlanner { pairs, topology, options: &rebalance };
-        Ok(task.keeping_data(planner.plan_with_rebalance(self, &task)?)?)
+        Ok(task.keeping_data(planner.plan_with_rebalance(self, &task, &solution)?)?)
     }
 
     /// Plans a replacement in which only the replicas of the old services move. `options` drain
@@ -145,15 +149,14 @@ impl PrefixMapping {
         options: &RebalanceOptions,
     ) -> Result<Plan, ReplaceError> {
         // This task only resolves the names, so its replicas don't have to fit.
-        let unlimited =
-            topology.with_each(topology.by_location(), |service| service.with_max_load(None));
-        let task = match Task::new(self, &unlimited, Goal::Rebalance(options.clone())) {
+        let unlimited = topology.without_max_loads();
+        let task = match Task::new(self, &unlimited, &Goal::Rebalance(options.clone())) {
             // A decommission can still work: replicas on services that are down stay there, and
             // need no room.
             Err(RebalanceError::Unsatisfiable(_)) => {
                 let services = names.iter().map(|pair| pair.old.to_owned()).collect();
                 let goal = Goal::Decommission { services, options: same_restrictions(options) };
-                Task::new(self, &unlimited, goal)?
+                Task::repairing(self, &unlimited, &goal)?
             }
             result => result?,
         };
@@ -188,6 +191,7 @@ impl ReplacePlanner<'_> {
         &self,
         mapping: &PrefixMapping,
         task: &Task<'_>,
+        rebalance_alone: &Solution,
     ) -> Result<Plan, RebalanceError> {
         let exchanged = self.exchange(task, &task.mapping).mapping;
         let mut options = self.options.clone();
@@ -195,10 +199,11 @@ impl ReplacePlanner<'_> {
         let rest = exchanged.rebalance(self.topology, &options)?;
         let after = exchanged.apply(&rest).expect("the plan is for this mapping");
 
-        let rebalance_alone = task.solve(task.survey());
-        // With held services, the exchange can break other rules than a rebalance would. Then the
-        // changes of the rebalance are used.
-        let is_like_rebalance = !task.may_miss_bands || task.terms().penalty_after(&after).is_ok();
+        // With restrictions, the exchange can break other rules than a rebalance would, or leave more excess. Then
+        // the changes of the rebalance are used.
+        let is_like_rebalance = !task.may_miss_bands
+            || (task.terms().penalty_after(&after).is_ok()
+                && task.excess(&after) <= task.excess(&task.result(&rebalance_alone.changes)));
         let changes = if is_like_rebalance {
             task.changes_to(&after)
         } else {
@@ -209,8 +214,9 @@ impl ReplacePlanner<'_> {
         if count_moves(&changes) > count_moves(&rebalance_alone.changes) {
             return Ok(task.plan_without_goal(changes));
         }
-        let proof = Some(task.prove(&rebalance_alone));
-        if rest.share_kind() == task.bounds.shares.kind() {
+        let proof = Some(task.prove(rebalance_alone));
+        let is_plain = !task.topology.has_closed() && !task.bounds.rules.has_prices();
+        if is_plain && rest.share_kind() == task.bounds.shares.kind() {
             return Ok(task.plan(changes, proof));
         }
         // The rest has aimed at other shares, so its loads may miss the bands of the proof.
@@ -226,7 +232,7 @@ impl ReplacePlanner<'_> {
             let after = self.exchange_and_decommission(task)?;
             Ok(Solution::from(task.changes_to(&after)))
         };
-        mapping.plan_decommission(self.topology, &self.pairs.old, (&options, Placer::Other), solve)
+        mapping.plan_decommission(self.topology, &self.pairs.old, &options, solve)
     }
 
     /// The mapping after the exchange and the decommission.
@@ -238,6 +244,7 @@ impl ReplacePlanner<'_> {
         match result {
             // The exchange has filled a new service that other replicas need.
             Err(DecommissionError::Unsatisfiable(_)) => self.exchange_with_reserved_room(task),
+            Ok(after) if task.excess(&after) > 0 => self.exchange_with_reserved_room(task),
             _ => result,
         }
     }
@@ -258,7 +265,11 @@ impl ReplacePlanner<'_> {
             if exchange.moves <= exchanged_replicas {
                 return Ok(after);
             }
-            after = self.decommission_old(task, &exchange.mapping)?;
+            let next = self.decommission_old(task, &exchange.mapping)?;
+            if task.excess(&next) > task.excess(&after) {
+                return Ok(after);
+            }
+            after = next;
             exchanged_replicas = exchange.moves;
         }
     }
@@ -281,11 +292,13 @@ impl ReplacePlanner<'_> {
         let goal = Goal::Decommission { services, options };
         // Fewer freed replicas could get other default caps than the whole plan has.
         let rules = task.bounds.rules;
+        // The whole plan has prices exactly if it needs them.
+        let goal = goal.with_rules(rules.for_goal());
         let rest = Task::fitting(
             mapping,
             self.topology,
             &goal,
-            Some(rules.with_bare_caps(rules.bare_caps())),
+            Presets { rules: Some(rules), ..Presets::NONE },
         );
         let rest = rest.map_err(DecommissionError::from_rebalance)?;
         let plan = rest.plan_without_goal(rest.solve_decommission(rest.survey()).changes);

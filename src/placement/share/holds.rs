@@ -3,7 +3,7 @@
 use super::{Shares, sum_by_domain};
 use crate::cluster::{Level, Ratio, ServiceIndex, Topology};
 
-/// How held and put-locked services count.
+/// How held services count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ShareKind {
     /// Like all other services.
@@ -36,9 +36,20 @@ impl Shares {
             domains: sum_by_domain(topology, &services),
             services,
             max_loads: self.max_loads.clone(),
+            closed: self.closed.clone(),
             held: Some(Box::new(held)),
             ..*self
         }
+    }
+
+    /// The shares of a mapping that no plan improves: the loads of its available services.
+    #[cfg(feature = "review")]
+    pub(crate) fn of_loads(self, topology: &Topology, loads: &[u64]) -> Self {
+        let share = |(service, &load): (&crate::cluster::Service, _)| {
+            Ratio::whole(if service.is_available() { load } else { 0 })
+        };
+        let services: Vec<_> = topology.services().iter().zip(loads).map(share).collect();
+        Self { domains: sum_by_domain(topology, &services), services, ..self }
     }
 
     pub(crate) fn kind(&self) -> ShareKind {

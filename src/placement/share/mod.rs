@@ -1,7 +1,7 @@
 //! Fair shares: the number of bases that each service and each domain should hold.
 //!
 //! 1. The caps and maximum loads give each domain its [`Room`]. Too little room is an error.
-//!    If a limit has loosened the caps, the bare ones are [preferred](super::preferred_caps).
+//!    If bases may exceed the default caps, these are [preferred](super::preferred_caps).
 //! 2. Water [`filling`](super::filling) divides the replicas among the services, within this room.
 //! 3. The share of a domain is the sum of its parts.
 //! 4. A share, rounded down and up, is a [`Band`].
@@ -14,9 +14,10 @@ pub(crate) use holds::ShareKind;
 use std::fmt;
 
 use super::band::Band;
+use super::default_caps::Fixed;
 use super::filling::fair_shares;
 use super::in_force::RulesInForce;
-use super::preferred_caps::Supply;
+use super::preferred_caps::{Narrowed, Supply};
 use super::room::{Room, Unsatisfiable};
 use crate::cluster::{Digits, Level, Ratio, Rules, ServiceIndex, Tolerance, Topology};
 use crate::util::{Brief, debug_struct, each_brief};
@@ -69,6 +70,10 @@ pub struct Shares {
     domains: [Vec<Ratio>; 4],
     /// By service, with `u64::MAX` for a service without a maximum. Empty if none has a maximum.
     max_loads: Vec<u64>,
+    /// The closed services whose loads limit their shares, ascending. A tolerance doesn't widen their bands.
+    closed: Vec<ServiceIndex>,
+    /// No mapping with all replicas has less excess. It is 0 without prices.
+    pub(crate) excess: u64,
     pub(super) bases: u64,
     tolerance: Tolerance,
     /// Whether the loads of each level decide how many replicas exceed the bare caps.
@@ -83,7 +88,7 @@ impl fmt::Debug for Shares {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Shares {
             services: Brief(services), domains: each_brief(domains), max_loads: Brief(max_loads),
-            bases, tolerance, is_loosened, absent,
+            closed: Brief(closed), bases, tolerance, is_loosened, excess, absent,
             held: held.as_ref().map(|held| Brief(&held.services)),
         }}
     }
@@ -100,7 +105,7 @@ impl Shares {
     /// [`Unsatisfiable`] if the topology has no room for all replicas of a base, or if its maximum
     /// loads are too small. The error has the proof.
     pub fn new(topology: &Topology, digits: Digits, rules: Rules) -> Result<Self, Unsatisfiable> {
-        Self::under(topology, digits, rules.in_force(topology, digits))
+        Self::under(topology, digits, RulesInForce::new(rules, topology, digits, &Fixed::default()))
     }
 
     /// The same for rules that are already in force.
@@ -119,11 +124,39 @@ impl Shares {
         in_force: RulesInForce,
         absent: u64,
     ) -> Result<Self, Unsatisfiable> {
-        let rules = in_force.to_rules();
+        let rules = in_force.hard();
         let bases = digits.count() as u64;
         let room = Room::for_bases(topology, rules, bases);
         let total = replicas_to_share(topology, digits, rules, &room, absent)?;
-        let room = room.preferring_bare_caps(Supply { topology, bases, replicas: total }, in_force);
+        Ok(Self::within(topology, digits, in_force, (room, total), absent))
+    }
+
+    /// The shares of a repair that leaves some replicas `absent`. They end where the room does.
+    pub(crate) fn of_repair(
+        topology: &Topology,
+        digits: Digits,
+        in_force: RulesInForce,
+        absent: u64,
+    ) -> Self {
+        let bases = digits.count() as u64;
+        let room = Room::for_bases(topology, in_force.hard(), bases);
+        let total =
+            (bases * u64::from(in_force.replicas())).saturating_sub(absent).min(room.total());
+        Self::within(topology, digits, in_force, (room, total), absent)
+    }
+
+    /// Divides `total` replicas, which fit in the room.
+    fn within(
+        topology: &Topology,
+        digits: Digits,
+        in_force: RulesInForce,
+        (room, total): (Room, u64),
+        absent: u64,
+    ) -> Self {
+        let rules = in_force.hard();
+        let bases = digits.count() as u64;
+        let Narrowed { room, excess, .. } =
+            room.preferring_bare_caps(Supply { topology, bases, replicas: total }, in_force);
         let services = fair_shares(topology, digits, rules, &room, total);
         let domains = sum_by_domain(topology, &services);
         debug_assert_eq!(
@@ -132,19 +165,31 @@ impl Shares {
             "the shares don't add up to the replicas"
         );
 
-        let max_loads = if topology.has_max_loads() {
-            topology.services().iter().map(|service| service.limit(u64::MAX)).collect()
-        } else {
-            Vec::new()
-        };
+        let mut max_loads = Vec::new();
+        let mut closed = Vec::new();
+        if topology.services().iter().any(|service| service.limit(u64::MAX) < u64::MAX) {
+            max_loads.extend(topology.services().iter().map(|service| service.limit(u64::MAX)));
+            closed.extend(topology.closed().filter(|&at| topology.at(at).closed_at().is_some()));
+        }
         let tolerance = Tolerance::default();
         // A load that shifts between two sites can add to the excess of their racks.
-        let bare_caps = in_force.bare_caps();
+        let bare_caps = if in_force.has_prices() { [None; 4] } else { in_force.bare_caps() };
         let is_loosened = Level::ALL.map(|level| {
             let end = if in_force.has_floors() { bare_caps.len() } else { level.index() + 1 };
             bare_caps[level.index()..end].iter().any(Option::is_some)
         });
-        Ok(Self { services, domains, max_loads, bases, tolerance, is_loosened, absent, held: None })
+        Self {
+            services,
+            domains,
+            max_loads,
+            closed,
+            bases,
+            tolerance,
+            is_loosened,
+            excess,
+            absent,
+            held: None,
+        }
     }
 
     /// Sets the tolerance, which widens [`Shares::service_bands`] and [`Shares::domain_bands`]. The
@@ -183,7 +228,9 @@ impl Shares {
         let share = self.services[service.index()];
         let mut band = band(share, self.tolerance);
         if let Some(&max_load) = self.max_loads.get(service.index()) {
-            if self.is_loosened.contains(&true) && share == Ratio::whole(max_load) {
+            let is_exact =
+                self.is_loosened.contains(&true) || self.closed.binary_search(&service).is_ok();
+            if is_exact && share == Ratio::whole(max_load) {
                 band.floor = max_load;
             }
             band.ceil = band.ceil.min(max_load);
@@ -224,6 +271,10 @@ fn replicas_to_share(
     // per base is no error here: the shares fill the room, and the planner tests its moves.
     if absent > 0 && Room::new(topology, rules).total() >= total / bases {
         total = total.min(room.total());
+    }
+    // The same holds for closed services, whose loads limit only shares that exist without them.
+    if topology.has_closed_loads() {
+        return Ok(total.min(room.total()));
     }
     // A cluster without an available service has no shares, even if all replicas are absent.
     let needed_room = total.max(1);

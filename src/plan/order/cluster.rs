@@ -135,16 +135,10 @@ impl<'a> Cluster<'a> {
         self.caps.is_none() || levels.any(|&level| self.cap(level, around).is_some())
     }
 
-    /// The number of domains above their caps that a move from an available service leaves, and of those
-    /// below their floors that it enters.
+    /// The number of domains above their caps that a move from an available service leaves.
     #[inline]
     pub(super) fn relieved_domains(&self, row: &[Holder], from: Holder, to: Holder) -> u8 {
         let mut relieved = 0;
-        for floor in self.caps.map_or_default(|caps| caps.floors.all()) {
-            let is_inside = |holder: &Holder| floor.places.contains(&holder.index());
-            let is_below = row.iter().copied().filter(is_inside).count() < floor.least.into();
-            relieved += u8::from(is_inside(&to) && !is_inside(&from) && is_below);
-        }
         for &level in &Level::ALL[self.shared_levels(from, to)..] {
             let near = row.iter().filter(|&&other| self.shared_levels(other, from) > level.index());
             let count = near.count();

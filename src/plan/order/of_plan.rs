@@ -37,8 +37,8 @@ impl Plan {
         let mut cluster = Cluster::new(&mapping, of_mapping, topology, holders.len());
 
         let goal = self.goal().zip(self.rules()).map(|(goal, rules)| {
-            match goal.bounds(&mapping, topology, rules, Some(self.share_kind())) {
-                Ok(Bounds { caps, shares, .. }) => (caps, Some(shares)),
+            match self.bounds(goal, &mapping, topology) {
+                Ok(Bounds { caps, bare, shares, .. }) => (bare.unwrap_or(caps), Some(shares)),
                 Err(_) => (DomainCaps::new(topology, rules.to_rules(), None), None),
             }
         });

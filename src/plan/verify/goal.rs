@@ -7,7 +7,7 @@ use super::{Verified, VerifyError};
 use crate::check::BreachKind;
 use crate::cluster::Topology;
 use crate::mapping::{PrefixMapping, RawChange, distinct};
-use crate::placement::Bounds;
+use crate::placement::{Bounds, Excess, RulesInForce};
 use crate::plan::{Plan, Proof};
 use crate::proof::{CertificateError, DOMAIN_WEIGHT, Goal, Terms};
 use crate::util::{Lists, MappingIndex, Place, PlanIndex};
@@ -35,25 +35,27 @@ impl GoalCheck<'_> {
         };
         let goal = &without_removed_services(self.goal, before, topology);
         let topology = goal.drained(before, topology)?;
-        check_put_locked(goal, &topology)?;
+        self.check_put_locked(goal, &topology)?;
         let rules = self.plan.rules().expect("a plan with a goal has rules");
-        let bounds = goal.bounds(before, &topology, rules, Some(self.plan.settings.shares));
+        let bounds = self.plan.bounds(goal, before, &topology);
         let bounds = bounds.map_err(CertificateError::Unsatisfiable)?;
         let terms = Terms::new((before, places.clone()), &topology, &bounds, goal)?;
 
         self.check_receivers(&topology, &terms)?;
         self.check_fixed_bases(&terms)?;
-        let report = self.after.check_under(&topology, rules, goal.tolerance());
+        let report =
+            self.after.check_under(&topology, rules, goal.tolerance(), !goal.limits_moves());
         // The search takes a pass over both mappings, so it runs only if there is a duplicate.
         if report.count(BreachKind::Duplicate) > 0 {
             self.check_duplicates()?;
         }
         self.check_move_limits()?;
+        self.check_reached_caps(&topology, rules)?;
         self.check_max_loads(&topology, &terms)?;
         self.check_waves(places, &topology, &bounds)?;
 
         if let Some(proof) = &self.plan.proof {
-            let must_be_clean = !goal.may_miss_bands() && !goal.limits_moves();
+            let must_be_clean = !terms.may_miss_bands && !goal.limits_moves();
             if must_be_clean && !report.is_clean() {
                 return Err(VerifyError::NotReached { report: Box::new(report) });
             }
@@ -108,7 +110,7 @@ impl GoalCheck<'_> {
         if self.goal.limits_moves() {
             terms.refuse_other_changes(self.after)?;
             let cost_bound = terms.bound(&potentials, None);
-            let found = self.bound_of_complete_plan(cost_bound, proof.lower_bound);
+            let found = self.bound_of_complete_plan(terms, cost_bound, proof.lower_bound);
             return found.ok_or(unproven);
         }
 
@@ -121,7 +123,7 @@ impl GoalCheck<'_> {
             Ok(bound) => Ok(bound),
             // The penalty alone exceeds the bound. So another plan may have loads closer to their
             // bands.
-            Err(_) if self.goal.may_miss_bands() => Err(VerifyError::NotClosest),
+            Err(_) if terms.may_miss_bands => Err(VerifyError::NotClosest),
             Err(_) => Err(unproven),
         }
     }
@@ -132,11 +134,16 @@ impl GoalCheck<'_> {
     /// for loads outside their bands, which is a multiple of [`DOMAIN_WEIGHT`]. So the claim is
     /// right if `cost_bound` exceeds it by such a multiple. Returns `None` if no possible number of
     /// moves fits both.
-    fn bound_of_complete_plan(&self, cost_bound: i128, claimed: usize) -> Option<usize> {
+    fn bound_of_complete_plan(
+        &self,
+        terms: &Terms<'_>,
+        cost_bound: i128,
+        claimed: usize,
+    ) -> Option<usize> {
         // Even a plan that places every replica has no more moves than this.
         let max_moves = self.before.num_bases() * usize::from(self.goal.rules().replicas());
 
-        if self.goal.may_miss_bands() {
+        if terms.may_miss_bands {
             let above_claim = cost_bound - claimed as i128;
             let without_penalty = above_claim.rem_euclid(DOMAIN_WEIGHT.into());
             let found = claimed.checked_add(usize::try_from(without_penalty).ok()?)?;
@@ -156,6 +163,36 @@ impl GoalCheck<'_> {
     fn check_fixed_bases(&self, terms: &Terms<'_>) -> Result<(), VerifyError> {
         match self.plan.changes.iter().find(|change| terms.is_frozen(change.base.into())) {
             Some(change) => Err(VerifyError::Changed { base: self.plan.base(change.base) }),
+            None => Ok(()),
+        }
+    }
+
+    /// Verifies that a rebalance knows all put locks: it holds, drains or closes these services.
+    fn check_put_locked(&self, goal: &Goal, topology: &Topology) -> Result<(), VerifyError> {
+        let Goal::Rebalance(options) = goal else { return Ok(()) };
+        for service in topology.put_locked() {
+            let address = topology.at(service).address();
+            // The names in a goal ascend.
+            let is_held = options.hold.binary_search_by(|held| held.as_str().cmp(address)).is_ok();
+            if !is_held && !self.plan.settings.closed.contains_key(address) {
+                return Err(VerifyError::NotHeld { service: address.to_owned() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Verifies that a complete plan with prices exceeds the default caps no further than its caps say.
+    fn check_reached_caps(
+        &self,
+        topology: &Topology,
+        rules: RulesInForce,
+    ) -> Result<(), VerifyError> {
+        if !rules.has_prices() || self.goal.limits_moves() {
+            return Ok(());
+        }
+        let reached = rules.reaching(Excess::new(self.after, topology, rules).most);
+        match rules.tighter_level(reached) {
+            Some(level) => Err(VerifyError::CapExceeded { level }),
             None => Ok(()),
         }
     }
@@ -213,6 +250,8 @@ impl GoalCheck<'_> {
         let mut check = SafetyCheck::new(plan, before, places, topology, bounds);
         for (index, base) in plan.digits.bases().enumerate() {
             let changes = changes_by_base.get(index);
+            let wanted =
+                wanted.map(|all| bounds.short.replicas(index).map_or(all, |short| short.min(all)));
             if !changes.is_empty() && !check.is_safe(before.row(index), changes, wanted) {
                 return Err(VerifyError::Unsafe { base });
             }
@@ -223,7 +262,7 @@ impl GoalCheck<'_> {
     /// Verifies that only fixed replicas keep a service above its maximum load. After a limited
     /// plan, it may have as many as before.
     fn check_max_loads(&self, topology: &Topology, terms: &Terms<'_>) -> Result<(), VerifyError> {
-        if !topology.has_max_loads() {
+        if !topology.has_max_loads() && !topology.has_closed_loads() {
             return Ok(());
         }
         // In a complete rebalance, only the replicas of frozen bases justify an overload.
@@ -235,7 +274,7 @@ impl GoalCheck<'_> {
             let service = topology.at(index);
             let load = after[index.index()];
             let is_above_max_load = load > service.limit(load);
-            if terms.is_open(index) && is_above_max_load && load > justified[index.index()] {
+            if terms.takes_part(index) && is_above_max_load && load > justified[index.index()] {
                 return Err(VerifyError::Overloaded { service: service.address().into() });
             }
         }
@@ -299,18 +338,4 @@ fn without_removed_services(goal: &Goal, mapping: &PrefixMapping, topology: &Top
         }
     }
     goal
-}
-
-/// Verifies that a rebalance holds all put-locked services that it doesn't drain.
-fn check_put_locked(goal: &Goal, topology: &Topology) -> Result<(), VerifyError> {
-    let Goal::Rebalance(options) = goal else { return Ok(()) };
-    for service in topology.put_locked() {
-        let address = topology.at(service).address();
-        // The names in a goal ascend.
-        let is_held = options.hold.binary_search_by(|held| held.as_str().cmp(address)).is_ok();
-        if !is_held {
-            return Err(VerifyError::NotHeld { service: address.to_owned() });
-        }
-    }
-    Ok(())
 }

@@ -17,7 +17,7 @@ use thiserror::Error;
 
 use super::{ApplyError, Plan};
 use crate::check::CheckReport;
-use crate::cluster::{Base, Topology};
+use crate::cluster::{Base, Level, Topology};
 use crate::mapping::PrefixMapping;
 use crate::proof::{CertificateError, WrongResult};
 use crate::util::Shown;
@@ -223,7 +223,7 @@ pub enum VerifyError {
         service: String,
     },
     /// A service is put-locked, but the plan doesn't hold it.
-    #[error("service {} is put-locked, but not held by the plan: make a new plan", Shown(service))]
+    #[error("service {} is put-locked, but open in the plan: make a new plan", Shown(service))]
     NotHeld {
         /// The service.
         service: String,
@@ -288,7 +288,7 @@ pub enum VerifyError {
         report: Box<CheckReport>,
     },
     /// Loads are further outside their bands than the certificate proves to be necessary.
-    #[error("loads are further outside their bands than necessary")]
+    #[error("the excess is higher, or loads are further outside their bands, than necessary")]
     NotClosest,
     /// The certificate proves another lower bound than the plan claims.
     #[error(
@@ -316,6 +316,12 @@ pub enum VerifyError {
     Overloaded {
         /// The service.
         service: String,
+    },
+    /// The result exceeds a default cap further than the [rules](Plan::rules) of the plan say.
+    #[error("a base gets more replicas in a {level} than the plan claims")]
+    CapExceeded {
+        /// The level of the cap.
+        level: Level,
     },
 }
 

@@ -3,7 +3,7 @@
 //! 1. *Flow is conserved.* Each node receives its flow plus its excess. The excesses and the
 //!    replicas that bases lack add up to 0.
 //! 2. *No arc is above its capacity.* No node exceeds its limit. Each movable replica is on an open
-//!    service, and keeps the caps of its base.
+//!    or own service, and keeps the caps of its base.
 //! 3. *No residual arc has a negative reduced cost*, in the load tree or through a base.
 //! 4. *Changes are recorded.* [`Changed`] covers each cell that has a new service.
 //! 5. *Breaking ties is free.* It keeps the number of moves, and leaves no source.
@@ -61,7 +61,10 @@ pub(super) fn debug_check_bases(bases: &Bases<'_>, tree: &LoadTree, caps: &Caps)
     let sample = (0..count).step_by(count.div_ceil(SAMPLE));
     for (turn, base) in sample.enumerate() {
         debug_assert!(are_changes_recorded(bases, base), "base {base} has an unrecorded change");
-        let is_allowed = |place| caps.is_open(place) && bases.allows(base, place, place, caps);
+        let is_allowed = |place| {
+            (caps.is_open(place) || bases.cost(base, place) == 0)
+                && bases.allows(base, place, place, caps)
+        };
         debug_assert!(
             bases.movable(base).all(is_allowed),
             "base {base} exceeds a cap, or is on a service that is not open"

@@ -37,6 +37,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use super::Cost;
 use super::load_tree::{LoadTree, NodeSpec};
 use super::solver::{CapKind, FairLoad, Mixing, Solver, USUAL_CAP_KINDS};
 use super::sorted_services::Layer;
@@ -45,7 +46,7 @@ use crate::util::Node;
 
 /// No arc is tight between potentials that are this far apart, since a change of a base costs -1, 0
 /// or 1.
-const GAP: i64 = 2;
+const GAP: Cost = 2;
 
 /// The movable load of a service at each level: `(offset + slope * level) / divisor`, rounded down.
 /// The next level has at most one replica more.
@@ -84,7 +85,7 @@ struct Member {
     group: usize,
     pool: usize,
     /// Its potential within its group.
-    potential: i64,
+    potential: Cost,
     scale: Scale,
     free_range: RangeInclusive<i64>,
     /// Its loads at the level of its pool, and at the next level.
@@ -125,7 +126,7 @@ struct PoolKey {
     /// The finest pinned node around them. Its load must not change.
     pinned: Node,
     /// A replica that passes between two potentials changes the number of moves.
-    potential: i64,
+    potential: Cost,
 }
 
 impl Solver<'_> {

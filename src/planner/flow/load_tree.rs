@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use super::{BLOCKED, Cost};
 use crate::util::{Lists, Node};
 
 /// A node: its parent, its band, and the cost of each replica outside the band.
@@ -45,7 +46,7 @@ pub(crate) struct LoadTree {
     pub(super) nodes: Vec<NodeSpec>,
     pub(super) flow: Vec<i64>,
     pub(crate) excess: Vec<i64>,
-    pub(crate) potential: Vec<i64>,
+    pub(crate) potential: Vec<Cost>,
     children: Lists<Node>,
 }
 
@@ -166,8 +167,8 @@ impl LoadTree {
         // band, `weight` above it, and `-weight` below it.
         match self.potential[spec.parent.index()] - self.potential[node.index()] {
             0 => spec.low..=spec.high,
-            rise if rise == spec.weight => spec.high..=spec.limit,
-            rise if rise == -spec.weight => 0..=spec.low,
+            rise if rise == spec.weight.into() => spec.high..=spec.limit,
+            rise if rise == (-spec.weight).into() => 0..=spec.low,
             _ => flow..=flow,
         }
     }
@@ -206,8 +207,8 @@ impl LoadTree {
         self.children.get(node.index())
     }
 
-    /// The reduced cost if a node passes one more replica to its parent. `i64::MAX` at its limit.
-    pub(super) fn cost_up(&self, node: Node) -> i64 {
+    /// The reduced cost if a node passes one more replica to its parent. [`BLOCKED`] at its limit.
+    pub(super) fn cost_up(&self, node: Node) -> Cost {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
         // Below the band, one more replica removes a penalty. Above the band, it adds one.
@@ -218,9 +219,9 @@ impl LoadTree {
         } else if flow < spec.limit {
             spec.weight
         } else {
-            return i64::MAX;
+            return BLOCKED;
         };
-        cost + self.potential[node.index()] - self.potential[spec.parent.index()]
+        Cost::from(cost) + self.potential[node.index()] - self.potential[spec.parent.index()]
     }
 
     /// The reduced cost if a node passes one replica fewer on to its parent. This is the residual
@@ -229,7 +230,7 @@ impl LoadTree {
     /// If a node passes nothing on, this arc doesn't exist, but the method still returns a cost.
     /// This is harmless. Such a node has no load below it unless it is a source, so a path finds no
     /// deficit and no base there.
-    pub(super) fn cost_down(&self, node: Node) -> i64 {
+    pub(super) fn cost_down(&self, node: Node) -> Cost {
         let spec = &self.nodes[node.index()];
         let flow = self.flow[node.index()];
         // Above the band, one replica fewer removes a penalty. Below the band, it adds one.
@@ -240,7 +241,7 @@ impl LoadTree {
         } else {
             spec.weight
         };
-        cost + self.potential[spec.parent.index()] - self.potential[node.index()]
+        Cost::from(cost) + self.potential[spec.parent.index()] - self.potential[node.index()]
     }
 }
 
@@ -343,7 +344,7 @@ mod tests {
         fn a_reduced_cost_is_the_cost_of_one_replica_more_or_less(
             (low, width) in (0..4_i64, 0..3_i64),
             flow in 0..8_i64,
-            potential in [0..9_i64, 0..9_i64],
+            potential in [0..9_i128, 0..9_i128],
         ) {
             let root = NodeSpec::ROOT;
             let high = low + width;
@@ -352,7 +353,7 @@ mod tests {
             tree.flow[0] = flow;
             tree.potential = potential.to_vec();
 
-            let cost = |flow: i64| 9 * ((low - flow).max(0) + (flow - high).max(0));
+            let cost = |flow: i64| Cost::from(9 * ((low - flow).max(0) + (flow - high).max(0)));
             let gain = potential[0] - potential[1];
             prop_assert_eq!(tree.cost_up(Node::new(0)), cost(flow + 1) - cost(flow) + gain);
             prop_assert_eq!(tree.cost_down(Node::new(0)), cost(flow - 1) - cost(flow) - gain);

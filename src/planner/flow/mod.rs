@@ -6,17 +6,18 @@
 //!
 //! - A *base* sends out as many units as it needs replicas. Inside it, each domain of each tier
 //!   ([`caps`](super::caps)) is a vertex of its own, which passes on at most as many units as
-//!   its cap. These are the *inner* vertices of the base.
+//!   its cap. These are the *inner* vertices of the base. Units above a default cap can have [`prices`].
 //! - A *service* takes at most one unit from each base. The cost is 0 if it held the base before,
-//!   and 1 if it didn't. The services that held a base before are the base's *own* services.
+//!   and 1 if it didn't. The services that held a base before are the base's *own* services. A closed
+//!   service takes units only from these bases.
 //! - A *domain* takes what its parts pass on. Services and domains together are the *nodes* of the
 //!   load tree ([`load_tree`]). The arc from a node to its parent carries the load of the node. It
 //!   is free inside the band, and costs `weight` for each replica outside it. The arc of a service
 //!   with a maximum load has this capacity.
 //! - The *root* takes everything.
 //!
-//! A flow of minimum cost is a mapping that has, in this order, the loads of services closest to
-//! their bands, the loads of domains closest to their bands, and the fewest moves.
+//! A flow of minimum cost is a mapping that has, in this order, the least price, the loads of services
+//! closest to their bands, the loads of domains closest to their bands, and the fewest moves.
 //!
 //! Fixed replicas are not part of the flow. They take room in the domains around them, and reduce
 //! the bands of these domains. If held services leave a base no room, its caps are higher in
@@ -28,7 +29,7 @@
 //! Fulkerson 1962). The network is never built: the vertices and arcs of bases are derived from the
 //! table on demand.
 //!
-//! 1. *Start:* Each base keeps as many own services as the rules allow. The arcs of the load tree
+//! 1. *Start:* Each base keeps as many own services as it can without a price. The arcs of the load tree
 //!    carry loads that keep every band and leave as many replicas as possible where they are
 //!    ([`load_tree`]). The replicas of a service beyond this load are its *excess*, and those that
 //!    it lacks are its *deficit*. Services with excess and bases that lack replicas are the
@@ -97,8 +98,9 @@
 //! this cycle would be negative, and using it would lower the cost. So no flow is better in this
 //! order.
 //!
-//! For the same reasons, a path that passes no node twice costs less than `2^57`. A potential is at
-//! most the cost of such a path, so reduced costs don't overflow.
+//! For the same reasons, a path that passes no node twice costs less than `2^57` without its prices. So a
+//! unit of price, which costs `2^60`, outranks all the rest. A potential is at most the cost of such a path, so
+//! reduced costs don't overflow.
 //!
 //! # Why it ends
 //!
@@ -152,6 +154,7 @@ mod level;
 mod load_tree;
 mod marks;
 mod path;
+mod prices;
 mod random;
 mod search;
 mod solver;
@@ -165,5 +168,17 @@ mod waiting;
 
 pub(crate) use bases::{Bases, Before, Changed, Short};
 pub(crate) use load_tree::{LoadTree, NodeSpec};
+pub(crate) use prices::split;
 pub(crate) use random::Random;
 pub(crate) use solver::{FairLoad, Mixing, Overflow, Solver, TieBreakers};
+
+/// A cost or a potential.
+pub(crate) type Cost = i128;
+
+/// The cost of an arc that is full, or doesn't exist. No path costs as much.
+const BLOCKED: Cost = 1 << 100;
+
+/// The cost of a [surcharge](prices).
+const fn cost_of(surcharge: isize) -> Cost {
+    surcharge as Cost * crate::proof::EXCESS_WEIGHT
+}

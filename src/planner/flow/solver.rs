@@ -1,5 +1,6 @@
 //! The state of the solver, and its main loop.
 
+use super::Cost;
 use super::bases::{Bases, Short};
 use super::by_service::BasesByService;
 use super::copies::Copies;
@@ -65,6 +66,8 @@ pub(crate) struct Solver<'a> {
     pub(super) copies: Copies,
     /// The domains in which every base has reached the cap. Empty until a search is long.
     pub(super) sealed: Vec<CappedDomain>,
+    /// No tight arc has a higher [surcharge](super::prices), or saves more.
+    pub(super) max_surcharge: isize,
     /// The number of bases that the current search has looked at.
     pub(super) visits: usize,
     /// The maximum number of services that a base may hold and did not hold before.
@@ -72,7 +75,7 @@ pub(crate) struct Solver<'a> {
 }
 
 impl<'a> Solver<'a> {
-    /// Creates a solver. The bases must keep as many own services as the rules allow. `short` has
+    /// Creates a solver. The bases must keep as many own services as they can without a price. `short` has
     /// the bases that then lack replicas, each with the number that it lacks.
     pub(crate) fn new(
         caps: &'a Caps,
@@ -107,6 +110,7 @@ impl<'a> Solver<'a> {
             full_domains: FullDomains::default(),
             copies: Copies::default(),
             sealed: Vec::new(),
+            max_surcharge: 0,
             visits: 0,
             max_moves_per_base: usize::MAX,
         }
@@ -114,7 +118,7 @@ impl<'a> Solver<'a> {
 
     /// Moves replicas until no source is left. Returns the bases, and the potentials of the nodes,
     /// which prove that no flow is cheaper. The replicas must fit under the limits of the nodes.
-    pub(crate) fn run(mut self, mixing: Mixing) -> (Bases<'a>, Vec<i64>) {
+    pub(crate) fn run(mut self, mixing: Mixing) -> (Bases<'a>, Vec<Cost>) {
         debug_check_tree(&self.tree, &self.short);
         let has_broken_bases = self.bases.is_any_changed;
         if self.has_urgent_copies {
@@ -169,22 +173,15 @@ impl<'a> Solver<'a> {
         (replicas > 0).then_some(Overflow { replicas, full })
     }
 
-    /// Gives the short bases of one turn after the other as many replicas as the deficits allow. Returns
-    /// the bases, and those that stay short. No node may have an excess.
-    pub(crate) fn fill_in_turns<'t>(
-        mut self,
-        turns: impl Iterator<Item = &'t [Short]>,
-    ) -> (Bases<'a>, Vec<Short>) {
-        let mut left = Vec::new();
-        for turn in turns {
-            // The new sources have the potential 0, and no arc from them may have a negative reduced cost.
-            let highest = self.tree.potential.iter().copied().max().unwrap_or(0);
-            self.tree.potential.iter_mut().for_each(|potential| *potential -= highest);
-            self.short = turn.to_vec();
-            self.fill_rooms();
-            left.append(&mut self.short);
-        }
-        (self.bases, left)
+    /// Gives some more short bases as many replicas as the deficits allow. Returns those that stay short. The
+    /// paths may change the services of other bases, but not their number. No node may have an excess.
+    pub(crate) fn fill_turn(&mut self, short: Vec<Short>) -> Vec<Short> {
+        // The new sources have the potential 0, and no arc from them may have a negative reduced cost.
+        let highest = self.tree.potential.iter().copied().max().unwrap_or(0);
+        self.tree.potential.iter_mut().for_each(|potential| *potential -= highest);
+        self.short = short;
+        self.fill_rooms();
+        std::mem::take(&mut self.short)
     }
 
     /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
@@ -213,10 +210,7 @@ impl<'a> Solver<'a> {
     /// The number of moves doesn't depend on them.
     pub(crate) const fn ignore_spread(&mut self) {
         self.even = None;
-        // The direct moves keep the floors of the rules only if there are even floors.
-        if self.caps.floors.is_empty() {
-            self.floors = &[];
-        }
+        self.floors = &[];
         self.waiting = &[];
         self.saves_traffic = false;
     }
@@ -289,7 +283,7 @@ impl<'a> Solver<'a> {
         (node.index() < self.caps.places()).then(|| Place::new(node.index()))
     }
 
-    pub(super) fn potential(&self, place: Place) -> i64 {
+    pub(super) fn potential(&self, place: Place) -> Cost {
         self.tree.potential[place.index()]
     }
 

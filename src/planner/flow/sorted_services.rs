@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use super::{BLOCKED, Cost};
 use crate::planner::caps::Caps;
 use crate::planner::room::FullDomains;
 use crate::util::Place;
@@ -43,7 +44,10 @@ impl Layer {
 }
 
 /// The sort key of services: the layer in which they have to be found, and their potential.
-pub(crate) type Key = (Layer, i64);
+pub(crate) type Key = (Layer, Cost);
+
+/// The key of a closed service has this much more than its potential, so no base gets it as a new service.
+pub(super) const CLOSED: Cost = BLOCKED << 10;
 
 /// The number of seeds from which the solver draws one for [`SortedServices::pick`].
 pub(super) const SEEDS: usize = 1 << 16;
@@ -103,6 +107,11 @@ impl SortedServices {
     pub(crate) fn fill(&mut self, caps: &Caps, key_of: impl Fn(Place) -> Option<Key>) {
         self.sorting.clear();
         self.sorting.extend(caps.open().filter_map(|place| Some((key_of(place)?, place))));
+        for &place in &caps.closed {
+            self.sorting.extend(
+                key_of(place).map(|(layer, potential)| ((layer, potential + CLOSED), place)),
+            );
+        }
         self.sorting.sort_unstable();
         self.order.clear();
         self.order.extend(self.sorting.iter().map(|&(_, place)| place));
@@ -183,7 +192,7 @@ impl SortedServices {
     }
 
     /// Whether a layer has a service left whose potential differs by at most 1 from this one.
-    pub(super) fn has_near(&mut self, layer: Layer, potential: i64) -> bool {
+    pub(super) fn has_near(&mut self, layer: Layer, potential: Cost) -> bool {
         (potential - 1..=potential + 1).any(|near| self.has((layer, near)))
     }
 
@@ -191,7 +200,7 @@ impl SortedServices {
     pub(super) fn has_outside(
         &mut self,
         layer: Layer,
-        potentials: RangeInclusive<i64>,
+        potentials: RangeInclusive<Cost>,
         full_domains: &FullDomains,
     ) -> bool {
         let lowest_key = (layer, *potentials.start());
@@ -202,7 +211,7 @@ impl SortedServices {
     }
 
     /// The highest potential of a remaining service of a layer, strictly between `low` and `high`.
-    pub(super) fn highest_between(&mut self, layer: Layer, low: i64, high: i64) -> Option<i64> {
+    pub(super) fn highest_between(&mut self, layer: Layer, low: Cost, high: Cost) -> Option<Cost> {
         let end = self.groups.partition_point(|group| group.key < (layer, high));
         for index in (0..end).rev() {
             let Group { key, span } = self.groups[index];
@@ -287,7 +296,7 @@ mod tests {
 
         #[test]
         fn a_service_is_picked_whenever_one_is_left_and_has_room(
-            potentials in prop::collection::vec(0..3_i64, PLACES),
+            potentials in prop::collection::vec(0..3_i128, PLACES),
             removed in prop::collection::vec(0..PLACES, 0..PLACES),
             held in prop::collection::btree_set(0..PLACES, 0..5),
             seed in any::<usize>(),

@@ -50,6 +50,17 @@ impl<'a> Solver<'a> {
     /// stores them in `full_domains`.
     #[inline]
     pub(crate) fn find_full_domains(&mut self, base: usize, leaving: Place, cap_kind: CapKind) {
+        self.find_full_domains_at(base, (leaving, 0), cap_kind);
+    }
+
+    /// The same for the offers with a [surcharge](super::prices).
+    #[inline]
+    pub(super) fn find_full_domains_at(
+        &mut self,
+        base: usize,
+        (leaving, surcharge): (Place, isize),
+        cap_kind: CapKind,
+    ) {
         let Self { bases, full_domains, copies, caps, .. } = self;
         let held = || bases.without(base, leaving);
 
@@ -60,6 +71,7 @@ impl<'a> Solver<'a> {
             }
             _ => bases.find_full_domains(base, leaving, caps, full_domains),
         }
+        bases.close_dearer_domains(base, (leaving, surcharge), caps, full_domains);
 
         // The floors, the sites and the former caps close further domains.
         match (self.even, cap_kind) {

@@ -9,6 +9,7 @@
 
 use super::solver::{Cursor, Solver, Stage};
 use super::sorted_services::Layer;
+use super::{Cost, cost_of};
 use crate::util::Place;
 
 /// A cell of a base that needs a new service.
@@ -18,19 +19,26 @@ pub(super) struct Vacancy {
     /// The service that leaves; none if the base lacks a replica.
     pub(super) leaving: Place,
     /// The potential of a new service at the end of a tight arc.
-    pub(super) price: i64,
+    pub(super) price: Cost,
+    /// The [surcharge](super::prices) of its offers, which `price` includes.
+    pub(super) surcharge: isize,
 }
 
 impl Vacancy {
     /// The vacancy of a base that lacks a replica.
     pub(super) const fn of_short_base(base: u32) -> Self {
         // The base is a source, so its potential is 0. A new service costs one move.
-        Self { base: base as usize, leaving: Place::NONE, price: 1 }
+        Self { base: base as usize, leaving: Place::NONE, price: 1, surcharge: 0 }
+    }
+
+    /// The same vacancy with other offers. It must have no surcharge yet.
+    pub(super) const fn at(self, surcharge: isize) -> Self {
+        Self { price: self.price + cost_of(surcharge), surcharge, ..self }
     }
 
     /// The potential of an own service at the end of a tight arc. Returning there is no move, so it
     /// costs 1 less than a new service.
-    pub(super) const fn return_price(self) -> i64 {
+    pub(super) const fn return_price(self) -> Cost {
         self.price - 1
     }
 }
@@ -54,14 +62,15 @@ impl Solver<'_> {
         }
 
         if cursor.stage == Stage::Unchanged {
-            // An unchanged base has lost no service, so its only offers are new services. They have
-            // the same price in all these bases.
-            let has_offer = self.candidates.has((layer, price));
+            // An unchanged base has lost no service, so its only offers are new services. It pays
+            // no price, so no surcharge is negative.
+            let has_offer = (0..=self.max_surcharge)
+                .any(|extra| self.candidates.has((layer, price + cost_of(extra))));
             let unchanged = if has_offer { by_service.unchanged(place, &self.bases) } else { &[] };
             while let Some(&base) = unchanged.get(cursor.index as usize) {
                 let base = base as usize;
                 if !self.bases.is_changed(base) && self.bases.holds(base, place) {
-                    return Some(Vacancy { base, leaving: place, price });
+                    return Some(Vacancy { base, leaving: place, price, surcharge: 0 });
                 }
                 cursor.index += 1;
             }
@@ -83,19 +92,19 @@ impl Solver<'_> {
     pub(super) fn vacancy(&self, base: usize, leaving: Place) -> Vacancy {
         // The new service costs a move. If `leaving` is new too, its move is saved.
         let price = self.potential(leaving) + 1 - self.bases.cost(base, leaving);
-        Vacancy { base, leaving, price }
+        Vacancy { base, leaving, price, surcharge: 0 }
     }
 
     /// Prepares [`Solver::next_offer`]: finds the full domains of a base. Returns false without
     /// doing so if the layer has no service for this base.
     pub(super) fn prepare_offers(&mut self, vacancy: Vacancy, layer: Layer) -> bool {
-        let Vacancy { base, leaving, price } = vacancy;
+        let Vacancy { base, leaving, price, surcharge } = vacancy;
         let has_new_service = self.candidates.has((layer, price)) && self.may_move(base, leaving);
         let is_tight = |service| self.has_key(service, layer, vacancy.return_price());
         if !has_new_service && self.find_lost(base, is_tight).is_none() {
             return false;
         }
-        self.find_full_domains(base, leaving, self.cap_kind);
+        self.find_full_domains_at(base, (leaving, surcharge), self.cap_kind);
         true
     }
 
@@ -118,7 +127,7 @@ impl Solver<'_> {
     }
 
     /// Whether a service has this layer and this potential.
-    fn has_key(&self, place: Place, layer: Layer, potential: i64) -> bool {
+    fn has_key(&self, place: Place, layer: Layer, potential: Cost) -> bool {
         self.layers[place.index()] == layer && self.potential(place) == potential
     }
 

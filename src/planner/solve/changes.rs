@@ -12,7 +12,7 @@ use crate::util::{MappingIndex, TaskIndex};
 impl Task<'_> {
     /// The changes of all bases, in an order that breaks no rule that a base keeps.
     pub(crate) fn changes(&self, bases: &Bases<'_>) -> Vec<RawChange<TaskIndex>> {
-        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
+        let mut sequencer = Sequencer::new(self.free_caps(), &self.topology);
         let mut changes = Vec::new();
         let mut has = Vec::new();
         let mut wants = Vec::new();
@@ -30,6 +30,7 @@ impl Task<'_> {
                         changes.push(RawChange { base, from, to });
                     }
                 }
+                Changed::Anywhere if self.keeps_dead_peers(bases, index) => {}
                 Changed::Anywhere => {
                     has.clear();
                     has.extend(self.mapping.row(index).iter().map(|&name| self.ids.id(name)));
@@ -41,11 +42,19 @@ impl Task<'_> {
         changes
     }
 
+    /// Whether a base is short, and keeps its services. It then keeps those that are down too.
+    #[inline]
+    fn keeps_dead_peers(&self, bases: &Bases<'_>, base: usize) -> bool {
+        self.bounds.short.replicas(base).is_some()
+            && bases.moves(base) == 0
+            && bases.lost(base).next().is_none()
+    }
+
     /// The changes that lead to the mapping `after`, which names services by address. They are in
     /// an order that breaks no rule that a base keeps.
     pub(crate) fn changes_to(&self, after: &PrefixMapping) -> Vec<RawChange<TaskIndex>> {
         let after_ids: Vec<TaskIndex> = after.names().map(|name| self.id(name)).collect();
-        let mut sequencer = Sequencer::new(&self.caps, &self.topology);
+        let mut sequencer = Sequencer::new(self.free_caps(), &self.topology);
         let mut changes = Vec::new();
         let mut has = Vec::new();
         let mut wants = Vec::new();
@@ -102,9 +111,11 @@ impl Task<'_> {
         // Fixed replicas on unknown services have no place, so the row lacks them.
         wants.extend(has.iter().filter(|&&id| self.roles.role(id) == Role::Fixed));
 
-        // If no service is held, every base has room for all its replicas.
-        let may_lack_room = !self.roles.fixed_place.is_empty() && !self.roles.is_decommission;
-        if may_lack_room {
+        // If the bands are within reach, every base has room for all its replicas.
+        if self.may_miss_bands
+            && !self.roles.is_decommission
+            && self.bounds.short.replicas(base).is_none()
+        {
             self.keep_leaving(bases, base, wants);
         }
     }

@@ -17,10 +17,6 @@ impl Task<'_> {
     pub(crate) fn solve_decommission(&self, survey: Survey<'_>) -> Solution {
         let fixed = survey.fixed_loads.clone();
         let solution = self.solve(survey);
-        // Under a limit, the bands of domains keep bases within the bare caps.
-        if self.bounds.rules.is_loosened() {
-            return solution;
-        }
         let first = Outcome::new(self, &fixed, &solution);
         let Some(fullest) = first.fullest_receiver() else { return solution };
         if !first.may_relieve(fullest) {
@@ -77,9 +73,12 @@ impl<'a> Outcome<'a> {
         if self.plan.loads[fullest.index()] <= band.ceil {
             return false;
         }
-        // Another receiver costs no further move, so no path leads to a higher potential.
-        let potential = |place: Place| self.plan.potentials.services[place.index()];
-        let mut reachable = caps.open().filter(|&place| potential(place) <= potential(fullest));
+        // Another receiver costs no further move, so only a price leads to a higher potential.
+        let potential =
+            |place: Place| self.plan.potentials.wide(|numbers| numbers.services[place.index()]);
+        let mut reachable = caps
+            .open()
+            .filter(|&place| !caps.prices.is_empty() || potential(place) <= potential(fullest));
         let to_beat = self.load_for_weight(fullest, -1);
         reachable.any(|place| self.load_for_weight(place, 1) < to_beat)
     }

@@ -6,21 +6,23 @@
 //! 3. The old and the new services of each base give its ordered [`changes`].
 //! 4. The potentials of the flow [prove](Task::prove) that no plan has fewer moves.
 //!
-//! A [`decommission`] can need a second flow.
+//! A [`decommission`] can need a second flow, and so can [`closed`] services.
 
 mod changes;
+mod closed;
 mod decommission;
 mod room;
 mod start;
 
+pub(crate) use self::closed::Solved;
 use self::start::InitialFlow;
-use super::flow::{Bases, Mixing};
+use super::flow::{Bases, Cost, Mixing};
 use super::load_nodes::LoadNodes;
 use super::survey::Survey;
 use super::task::Task;
 use crate::mapping::RawChange;
 use crate::plan::Proof;
-use crate::proof::{CountedBands, Potentials};
+use crate::proof::{CountedBands, EXCESS_WEIGHT, Potentials};
 use crate::util::TaskIndex;
 
 impl Task<'_> {
@@ -31,7 +33,7 @@ impl Task<'_> {
     }
 
     /// Like [`Task::solve`]. If that gives a base more than `max_moves`, all bases get as few as possible.
-    pub(crate) fn solve_per_base(&self, survey: Survey<'_>, max_moves: usize) -> Solution {
+    fn solve_per_base(&self, survey: Survey<'_>, max_moves: usize) -> Solution {
         if max_moves >= survey.bases.width {
             return self.solve(survey);
         }
@@ -52,7 +54,7 @@ impl Task<'_> {
     }
 
     /// The changes and the proof of a complete flow.
-    fn solution(&self, bases: &Bases<'_>, potentials: &[i64], load_nodes: &LoadNodes) -> Solution {
+    fn solution(&self, bases: &Bases<'_>, potentials: &[Cost], load_nodes: &LoadNodes) -> Solution {
         let changes = if bases.is_any_changed { self.changes(bases) } else { Vec::new() };
         let changes = self.with_evident_digits(changes);
         let moves = count_moves(&changes);
@@ -62,7 +64,13 @@ impl Task<'_> {
         }
         let potentials = load_nodes.potentials(&self.topology, &self.caps, potentials);
         let loads = load_nodes.with_fixed(&self.final_loads(bases));
-        let complete = CompletePlan { moves, loads, potentials, bands: load_nodes.bands };
+        let complete = CompletePlan {
+            moves,
+            excess: bases.excess(&self.caps),
+            loads,
+            potentials,
+            bands: load_nodes.bands,
+        };
         Solution { changes, complete: Some(complete) }
     }
 
@@ -75,11 +83,16 @@ impl Task<'_> {
     /// Proves the number of moves of a solution. The lower bound is recomputed from the input by
     /// code that is independent of the solver.
     pub(crate) fn prove(&self, solution: &Solution) -> Proof {
-        let Some(CompletePlan { moves, loads, potentials, bands }) = &solution.complete else {
+        let Some(CompletePlan { moves, excess, loads, potentials, bands }) = &solution.complete
+        else {
             return Proof::default();
         };
         let terms = self.terms().counting(*bands);
-        let penalty = if loads.is_empty() { 0 } else { terms.penalty(loads) };
+        let penalty = if loads.is_empty() {
+            0
+        } else {
+            terms.penalty(loads) + *excess as i128 * EXCESS_WEIGHT
+        };
         // The bound covers moves and penalties together, and can't exceed their sum in this
         // solution. Without the penalty, it is a bound on the moves.
         let bound = terms.bound(potentials, Some(*moves as i128 + penalty)) - penalty;
@@ -102,6 +115,8 @@ pub(crate) struct Solution {
 #[derive(Debug)]
 pub(crate) struct CompletePlan {
     pub(crate) moves: usize,
+    /// The prices that its movable replicas pay.
+    excess: usize,
     /// The load of each service, by place. Empty unless loads may have to be outside their bands.
     pub(super) loads: Vec<u64>,
     /// The potentials of the certificate.

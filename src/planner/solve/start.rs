@@ -13,9 +13,20 @@ const SAMPLE: usize = 256;
 impl Task<'_> {
     /// The start of a flow, in which each base keeps as many own services as the rules allow, and
     /// the nodes that carry its loads.
-    pub(super) fn start<'s>(&'s self, mut survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
+    pub(super) fn start<'s>(&'s self, survey: Survey<'s>) -> (InitialFlow<'s>, LoadNodes) {
+        self.start_under(&self.caps, survey)
+    }
+
+    /// The same under the caps of the survey.
+    pub(super) fn start_under<'s>(
+        &'s self,
+        caps: &'s Caps,
+        mut survey: Survey<'s>,
+    ) -> (InitialFlow<'s>, LoadNodes) {
         let fixed_loads = std::mem::take(&mut survey.fixed_loads);
-        let has_urgent_copies = !self.roles.is_decommission && self.replaces_down();
+        // The urgent copies are placed as if each cost only its move.
+        let has_urgent_copies =
+            !self.roles.is_decommission && caps.prices.is_empty() && self.replaces_down();
         let has_free_loads =
             has_urgent_copies || self.may_miss_bands || self.goal.tolerance() != Tolerance::ZERO;
         let ties = TieBreakers {
@@ -27,7 +38,6 @@ impl Task<'_> {
             waiting: &self.waiting,
             random: self.random(&survey.loads, &fixed_loads),
         };
-        let caps = &self.caps;
         let load_nodes = LoadNodes::new(
             &self.topology,
             &self.bounds.shares,

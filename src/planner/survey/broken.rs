@@ -15,8 +15,8 @@
 //! Each of these counts as one broken rule: a replica on an unavailable or unknown service, a rule
 //! on domains that is broken, and a wrong number of replicas.
 //!
-//! Floors and bare caps are no rules in this sense: a base without room drops them first. So it may
-//! need to waive nothing.
+//! Default caps are no rules in this sense: they have a price. A [short base](ShortBases) counts as if the
+//! rules wanted only its number of replicas, and its dead peers were gone.
 //!
 //! # Choosing the rules to waive
 //!
@@ -50,6 +50,7 @@ use std::collections::HashMap;
 use super::{Broken, Survey};
 use crate::cluster::RuleSet;
 use crate::mapping::{NameLoads, PrefixMapping, distinct};
+use crate::placement::ShortBases;
 use crate::planner::caps::Caps;
 use crate::planner::names::TaskIndices;
 use crate::planner::roles::Roles;
@@ -64,14 +65,15 @@ pub(super) struct BrokenBases<'a> {
     roles: &'a Roles,
     capacity: Capacity<'a>,
     replicas: usize,
+    short: &'a ShortBases,
     /// The number of replicas that an empty base has room for, counted only as far as any base
     /// needs.
     pub(super) room: usize,
-    /// The role, place and state of each name. Empty if no replica is fixed.
+    /// The role, place and state of each name. Empty if every base has room.
     names: Vec<NameState>,
-    /// The results of [`WaiverChoice::best`], by row. The choice is slow, and small clusters have
-    /// few different rows.
-    waived: HashMap<&'a [MappingIndex], Waived>,
+    /// The results of [`WaiverChoice::best`], by row and number of a short base. The choice is slow, and small
+    /// clusters have few different rows.
+    waived: HashMap<(&'a [MappingIndex], Option<usize>), Waived>,
 }
 
 /// The result for a base without room.
@@ -85,6 +87,14 @@ struct Waived {
     num_broken: usize,
 }
 
+/// A base, as far as it counts for the choice of its services.
+#[derive(Debug, Clone, Copy)]
+struct Row<'a> {
+    names: &'a [MappingIndex],
+    /// Its number of replicas after the plan, if it is short.
+    short: Option<usize>,
+}
+
 /// The role, place and state of the replicas of a name.
 #[derive(Debug, Clone, Copy)]
 struct NameState {
@@ -93,27 +103,34 @@ struct NameState {
     is_up: bool,
 }
 
+impl NameState {
+    /// Whether the replica counts in a base.
+    fn counts_in(self, row: Row<'_>) -> bool {
+        row.short.is_none() || self.role != Role::Leaving || self.is_up
+    }
+}
+
 impl<'a> BrokenBases<'a> {
     pub(super) fn new(
         mapping: &'a PrefixMapping,
         ids: &TaskIndices,
         roles: &'a Roles,
         caps: &'a Caps,
-        replicas: usize,
+        (replicas, short): (usize, &'a ShortBases),
     ) -> Self {
         let state = |&id: &TaskIndex| NameState {
             role: roles.role(id),
             place: ids.place(id),
             is_up: caps.is_up(id),
         };
-        let is_any_fixed = !roles.fixed_place.is_empty()
-            || roles.is_decommission
-            || roles.frozen().next().is_some();
-        let names = if is_any_fixed { ids.by_name.iter().map(state).collect() } else { vec![] };
-
         let capacity = Capacity::new(caps);
-        let room = capacity.fill(&mut Vec::new(), replicas + mapping.width(), None);
-        Self { mapping, roles, capacity, replicas, room, names, waived: HashMap::new() }
+        let room = capacity.fill(&mut Vec::new(), &[], replicas + mapping.width(), None);
+        let needs_names = !roles.fixed_place.is_empty()
+            || roles.is_decommission
+            || room < replicas
+            || !short.is_empty();
+        let names = if needs_names { ids.by_name.iter().map(state).collect() } else { vec![] };
+        Self { mapping, roles, capacity, replicas, short, room, names, waived: HashMap::new() }
     }
 
     /// Adds the bases that lose replicas in a decommission. All replicas of other bases are fixed,
@@ -150,20 +167,24 @@ impl<'a> BrokenBases<'a> {
 
     /// Finds how many replicas a base should place and how many fit, and adds it to the survey.
     pub(super) fn add(&mut self, survey: &mut Survey<'_>, base: usize) {
-        let counts = self.place_fixed(survey, base);
-        let wanted = self.count_wanted(counts);
+        let row = Row { names: self.mapping.row(base), short: self.short.replicas(base) };
+        let counts = self.place_fixed(survey, base, row);
+        let wanted = if self.roles.is_decommission && row.short.is_none() {
+            counts.to_replace(self.replicas)
+        } else {
+            counts.lacking(self.replicas_of(row, counts))
+        };
 
-        // Without floors, a fixed replica takes the room of at most one other, even if it breaks a cap.
-        // So `room` often proves that all replicas fit, without a count.
-        let may_lack_room = wanted + counts.fixed > self.room
-            || (counts.fixed > 0 && !self.capacity.caps.floors.is_empty());
+        // A fixed replica takes the room of at most one other, even if it breaks a cap. So `room` often proves
+        // that all replicas fit, without a count.
         let mut need = wanted;
-        if wanted > 0 && may_lack_room {
+        if wanted > 0 && wanted + counts.fixed > self.room {
             let mut fixed = survey.bases.without(base, Place::NONE).collect();
-            need = self.capacity.fill(&mut fixed, wanted, None);
+            need = self.capacity.fill(&mut fixed, &self.closed_of(row), wanted, None);
         }
-        if need < wanted {
-            need = self.waive_rules(survey, base, counts, wanted);
+        // A decommission waives no rule.
+        if need < wanted && !self.roles.is_decommission {
+            need = self.waive_rules(survey, base, row, counts, wanted);
         }
 
         // In other cases, `Survey::keep` records the changes.
@@ -182,25 +203,26 @@ impl<'a> BrokenBases<'a> {
     /// Puts the fixed replicas of a base into its cells, and counts them as loads. In a
     /// decommission, loads are counted by name instead. A fixed replica with an unknown name
     /// counts, but has no place.
-    fn place_fixed(&self, survey: &mut Survey<'_>, base: usize) -> Counts {
+    fn place_fixed(&self, survey: &mut Survey<'_>, base: usize, row: Row<'_>) -> Counts {
         let mut counts = Counts::default();
         if self.names.is_empty() {
             return counts;
         }
         let adds_loads = !self.roles.is_decommission;
+        let cells = survey.bases.row_mut(base);
         let mut previous = MappingIndex::NONE;
-        for (cell, &name) in survey.bases.row_mut(base).iter_mut().zip(self.mapping.row(base)) {
+        for (cell, &name) in row.names.iter().enumerate() {
+            let state = self.names[name.index()];
             // Repeated names are adjacent, and count once.
-            if name == previous {
+            if name == previous || !state.counts_in(row) {
                 continue;
             }
             previous = name;
 
-            let NameState { role, place, is_up } = self.names[name.index()];
-            counts.add(role, is_up);
-            if role == Role::Fixed {
-                *cell = place;
-                if adds_loads && let Some(load) = survey.fixed_loads.get_mut(place.index()) {
+            counts.add(state.role, state.is_up);
+            if state.role == Role::Fixed {
+                cells[cell] = state.place;
+                if adds_loads && let Some(load) = survey.fixed_loads.get_mut(state.place.index()) {
                     *load += 1;
                 }
             }
@@ -208,14 +230,10 @@ impl<'a> BrokenBases<'a> {
         counts
     }
 
-    /// The number of replicas that a base places if it has room for them.
+    /// The number of replicas that a base should have.
     #[inline]
-    fn count_wanted(&self, counts: Counts) -> usize {
-        let lacking = self.replicas.saturating_sub(counts.fixed);
-        // If fixed replicas are down, the quorum may need more replicas than the rules want.
-        let lacking_up = counts.least_up(self.replicas).saturating_sub(counts.fixed_up);
-        let wanted = lacking.max(lacking_up);
-        if self.roles.is_decommission { wanted.min(counts.leaving) } else { wanted }
+    fn replicas_of(&self, row: Row<'_>, counts: Counts) -> usize {
+        row.short.map_or(self.replicas, |short| short.max(counts.up).min(self.replicas))
     }
 
     /// Gives the best waiver to a base that has no room for the `wanted` replicas. Returns the
@@ -226,32 +244,33 @@ impl<'a> BrokenBases<'a> {
         &mut self,
         survey: &mut Survey<'_>,
         base: usize,
+        row: Row<'a>,
         counts: Counts,
         wanted: usize,
     ) -> usize {
-        let row = self.mapping.row(base);
-        let choice = if let Some(&known) = self.waived.get(row) {
-            known
-        } else {
-            let choice = WaiverChoice::new(self, row, counts, wanted);
-            // A decommission waives no rule. It fails if a base has no room.
-            let best =
-                if self.roles.is_decommission { choice.keeping_rules() } else { choice.best() };
-            self.waived.insert(row, best);
-            best
-        };
-        if !choice.rules.is_empty() || self.capacity.caps.has_bare_tiers {
-            let had = self.places_of(row, |_| true);
-            let waiver = Waiver { rules: choice.rules, had };
+        let key = (row.names, row.short);
+        let known = self.waived.get(&key).copied();
+        let choice = known.unwrap_or_else(|| WaiverChoice::new(self, row, counts, wanted).best());
+        self.waived.insert(key, choice);
+        if !choice.rules.is_empty() {
+            let waiver = Waiver { rules: choice.rules, had: self.places_of(row, |_| true) };
             survey.bases.waivers.insert(base, waiver.into());
         }
         choice.placed
     }
 
+    /// The closed services that a base may keep.
+    fn closed_of(&self, row: Row<'_>) -> Vec<Place> {
+        self.places_of(row, |state| {
+            state.role == Role::Own && !self.capacity.caps.is_open(state.place)
+        })
+    }
+
     /// The places of the services of a row that pass a test. Unknown names are left out.
-    fn places_of(&self, row: &[MappingIndex], is_listed: impl Fn(NameState) -> bool) -> Vec<Place> {
-        let states = distinct(row).map(|name| self.names[name.index()]);
-        let listed = states.filter(|&state| state.place.is_some() && is_listed(state));
+    fn places_of(&self, row: Row<'_>, is_listed: impl Fn(NameState) -> bool) -> Vec<Place> {
+        let states = distinct(row.names).map(|name| self.names[name.index()]);
+        let listed = states
+            .filter(|&state| state.place.is_some() && state.counts_in(row) && is_listed(state));
         listed.map(|state| state.place).collect()
     }
 }
@@ -264,9 +283,10 @@ struct WaiverChoice<'a> {
     counts: Counts,
     /// The number of replicas that the base lacks.
     wanted: usize,
-    /// Its services before the plan. This list and the next three have only known services.
+    /// Its services before the plan. This list and the next four have only known services.
     had: Vec<Place>,
     fixed: Vec<Place>,
+    closed: Vec<Place>,
     leaving_up: Vec<Place>,
     leaving_down: Vec<Place>,
     /// The rules that the fixed replicas break by themselves.
@@ -274,16 +294,12 @@ struct WaiverChoice<'a> {
 }
 
 impl<'a> WaiverChoice<'a> {
-    fn new(
-        bases: &'a BrokenBases<'a>,
-        row: &[MappingIndex],
-        counts: Counts,
-        wanted: usize,
-    ) -> Self {
+    fn new(bases: &'a BrokenBases<'a>, row: Row<'_>, counts: Counts, wanted: usize) -> Self {
         let fixed = bases.places_of(row, |state| state.role == Role::Fixed);
         Self {
             capacity: &bases.capacity,
-            replicas: bases.replicas,
+            replicas: bases.replicas_of(row, counts),
+            closed: bases.closed_of(row),
             counts,
             wanted,
             had: bases.places_of(row, |_| true),
@@ -303,20 +319,13 @@ impl<'a> WaiverChoice<'a> {
         results.min_by_key(|waived| waived.num_broken).expect("the base may stay as it is")
     }
 
-    /// The replicas that the base places if it waives no rule.
-    fn keeping_rules(&self) -> Waived {
-        let waiver = Waiver { rules: RuleSet::default(), had: Vec::new() };
-        let placed = self.capacity.fill(&mut self.fixed.clone(), self.wanted, Some(&waiver));
-        Waived { placed, rules: waiver.rules, num_broken: 0 }
-    }
-
     /// The result of waiving some rules. `None` if the base would have too few replicas, or too few
     /// that are up.
     fn try_waiving(&self, rules: RuleSet) -> Option<Waived> {
         let Self { counts, replicas, .. } = *self;
         let waiver = Waiver { rules, had: self.had.clone() };
         let mut held = self.fixed.clone();
-        let placed = self.capacity.fill(&mut held, self.wanted, Some(&waiver));
+        let placed = self.capacity.fill(&mut held, &self.closed, self.wanted, Some(&waiver));
 
         // Leaving replicas have to stay for those that found no room.
         let staying_up = counts.least_up(replicas).saturating_sub(counts.fixed_up + placed);

@@ -24,7 +24,7 @@ pub(super) fn keep_intact(
     let is_usual_table = mapping.width() == replicas && survey.bases.width == replicas;
     let mut keeper = Keeper::new(survey, caps, replicas, min_kept);
     // The usual table gets a loop whose width is a constant, which the compiler unrolls.
-    if is_usual_table && caps.floors.is_empty() {
+    if is_usual_table && caps.prices.is_empty() {
         by_width!(replicas, WIDTH => {
             let rows = mapping.table().as_chunks::<WIDTH>().0;
             if caps.wider().is_empty() {
@@ -159,7 +159,7 @@ impl<'a, 'b> Keeper<'a, 'b> {
             && own.len() <= self.replicas
             && claim_domains(&mut self.last_base, base, own)
             && keep_caps(row, self.caps.wider())
-            && can_reach_floors(row, self.caps);
+            && has_no_excess(row, self.caps);
         if !is_intact {
             row.fill(Place::NONE);
             self.rejected.push(number_of(base));
@@ -176,13 +176,10 @@ impl<'a, 'b> Keeper<'a, 'b> {
     }
 }
 
-/// Whether a row with these places has room for the replicas that it lacks for its floors.
 #[inline]
-fn can_reach_floors(row: &[Place], caps: &Caps) -> bool {
-    let fits = |cell: usize| {
-        row[cell].is_none() || caps.keeps_floors(&row[..cell], Place::NONE, row[cell])
-    };
-    caps.floors.is_empty() || (0..row.len()).all(fits)
+fn has_no_excess(row: &[Place], caps: &Caps) -> bool {
+    let is_free = |cell: usize| caps.adds_no_excess(&row[..cell], Place::NONE, row[cell]);
+    caps.prices.is_empty() || (0..row.len()).all(is_free)
 }
 
 fn number_of(base: usize) -> u32 {

@@ -15,6 +15,7 @@ use super::flow::{Bases, Before, Short};
 use super::names::TaskIndices;
 use super::roles::Roles;
 use crate::mapping::{PrefixMapping, distinct};
+use crate::placement::ShortBases;
 use crate::util::Place;
 
 /// The state of all bases before a plan.
@@ -58,11 +59,11 @@ impl<'a> Survey<'a> {
         ids: &'a TaskIndices,
         roles: &'a Roles,
         caps: &Caps,
-        replicas: u16,
+        (replicas, short): (u16, &ShortBases),
     ) -> Self {
         let replicas = usize::from(replicas);
         let mut survey = Self::empty(mapping, ids, roles, caps.places(), replicas);
-        let mut broken = BrokenBases::new(mapping, ids, roles, caps, replicas);
+        let mut broken = BrokenBases::new(mapping, ids, roles, caps, (replicas, short));
         if roles.is_decommission {
             broken.add_decommissioned(&mut survey);
             return survey;
@@ -70,7 +71,8 @@ impl<'a> Survey<'a> {
 
         // If nothing is fixed and the cluster has room for all replicas of a base, it also has room
         // for those that a base lacks. Otherwise, a base that lacks replicas counts as broken.
-        let always_has_room = roles.fixed_place.is_empty() && broken.room >= replicas;
+        let always_has_room =
+            roles.fixed_place.is_empty() && broken.room >= replicas && short.is_empty();
         let min_kept = if always_has_room { 0 } else { replicas };
         let rejected =
             keep_intact(&mut survey, mapping, &roles.own_place, caps, replicas, min_kept);
@@ -266,7 +268,7 @@ mod tests {
     fn is_intact(task: &Task<'_>, row: &[TaskIndex]) -> bool {
         let own = places(task, with_role(task, row, Role::Own));
         let replicas = usize::from(task.replicas);
-        let fits = |cell: usize| task.caps.allows(&own[..cell].iter().copied(), own[cell]);
+        let fits = |cell: usize| task.free_caps().allows(&own[..cell].iter().copied(), own[cell]);
         let has_enough = own.len() == replicas || task.roles.fixed_place.is_empty();
         row.len() <= replicas && has_enough && (0..own.len()).all(fits)
     }
@@ -330,9 +332,8 @@ mod tests {
         fn a_survey_agrees_with_a_naive_one(instance in instance()) {
             let Instance { topology, mapping, .. } = &instance;
             let goal = Goal::Rebalance(instance.options());
-            let Ok(task) = Task::new(mapping, topology, goal) else { return Err(TestCaseError::reject("no task")) };
-            let survey =
-                Survey::new(&task.mapping, &task.ids, &task.roles, &task.caps, task.replicas);
+            let Ok(task) = Task::new(mapping, topology, &goal) else { return Err(TestCaseError::reject("no task")) };
+            let survey = task.survey_under(&task.caps);
 
             let expected = naive_survey(&task);
             prop_assert_eq!(survey.short, expected.short);

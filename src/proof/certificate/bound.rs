@@ -31,7 +31,7 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    fn add(&mut self, term: MinTerm) {
+    pub(super) fn add(&mut self, term: MinTerm) {
         self.cost += term.cost;
         self.placed += term.placed;
     }
@@ -41,6 +41,10 @@ impl Terms<'_> {
     /// The lower bound that these numbers prove on the cost of every plan. A weaker bound is faster
     /// to compute. It is returned if it is at least `enough`.
     pub(crate) fn bound(&self, potentials: &Potentials, enough: Option<i128>) -> i128 {
+        // Any numbers prove a bound, so those without a use can be left out.
+        if self.priced_caps.is_empty() && potentials.excess.is_some() {
+            return self.bound(&Potentials { excess: None, ..potentials.clone() }, enough);
+        }
         let mut greedy = Greedy::new(&self.caps, &self.roles.open, &potentials.services);
         if self.may_miss_bands {
             return self.bound_with_penalty(&mut greedy, potentials);
@@ -58,21 +62,26 @@ impl Terms<'_> {
 
     /// The lower bound on the moves plus the penalty for loads outside their bands.
     fn bound_with_penalty(&self, greedy: &mut Greedy<'_>, potentials: &Potentials) -> i128 {
-        let bases = if self.roles.is_decommission {
+        let bases = if !self.is_plain() {
+            self.priced_totals(potentials)
+        } else if self.roles.is_decommission {
             self.decommission_totals(greedy)
         } else {
             self.base_totals(greedy, &potentials.services)
         };
         let placed = i64::try_from(bases.placed).expect("a table has room for 2^28 replicas");
         let node_terms = self.node_terms_with_penalty(potentials, &bases.fixed_loads, placed);
-        let root_term = i128::from(placed) * i128::from(potentials.root);
+        let root_term = i128::from(placed) * potentials.wide(|numbers| numbers.root);
         bases.cost + node_terms + root_term
     }
 
     /// The number of replicas that a decommission has to place. Each of them is a move.
     pub(crate) fn freed(&self) -> usize {
-        let prices = vec![0; self.roles.open.len()];
-        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &prices);
+        let zeros = Potentials::zeros(self.topology);
+        if !self.is_plain() {
+            return self.priced_totals(&zeros).placed;
+        }
+        let mut greedy = Greedy::new(&self.caps, &self.roles.open, &zeros.services);
         self.decommission_totals(&mut greedy).placed
     }
 
@@ -165,14 +174,13 @@ impl Terms<'_> {
         let mut replicas = Replicas::default();
         for base in bases {
             let row = self.mapping.row(base);
-            let is_frozen = self.roles.is_frozen(base);
-            self.names.split(row, is_frozen, &mut replicas);
+            self.split(base, &mut replicas);
 
-            let to_place = self.to_place(replicas.counts, is_frozen);
+            let to_place = replicas.to_place;
             let mut term = greedy.min_term(&replicas.own, &replicas.fixed, to_place);
             if term.placed < to_place {
                 // The caps leave the base no room.
-                let choose = || waivers.choose(&replicas, to_place);
+                let choose = || waivers.choose(&replicas);
                 let waived = waived_by_row.entry(row).or_insert_with(choose);
                 term = MinTerm { cost: waived.cost, placed: waived.placed };
             }
@@ -211,7 +219,7 @@ impl Terms<'_> {
             let to_place = counts.to_replace(self.replicas);
             let quick_term = greedy.term_at_min_cost(counts.fixed + to_place, to_place);
             totals.add(quick_term.unwrap_or_else(|| {
-                self.names.split(row, false, &mut replicas);
+                self.split(base, &mut replicas);
                 let term = greedy.min_term(&replicas.own, &replicas.fixed, to_place);
                 if term.placed == to_place {
                     return term;
@@ -227,10 +235,10 @@ impl Terms<'_> {
     /// The sum of the minimum terms of all nodes and of the root, if every load is in its band.
     fn node_terms_in_bands(&self, potentials: &Potentials) -> i128 {
         let total = self.total_replicas() as i128;
-        let mut sum = total * i128::from(potentials.root);
+        let mut sum = total * potentials.wide(|numbers| numbers.root);
         self.for_each_node(potentials, |node| {
             // With a tolerance, a band can end above the total number of replicas.
-            let term = |load: u64| i128::from(node.slope) * i128::from(load).min(total);
+            let term = |load: u64| node.slope * i128::from(load).min(total);
             // The term is linear in the load, so its minimum is at an end of the band.
             sum += term(node.band.floor).min(term(node.band.ceil));
         });
@@ -247,7 +255,7 @@ impl Terms<'_> {
         placed: i64,
     ) -> i128 {
         let fixed_loads = PrefixSums::new(fixed_loads.iter().copied());
-        let open_services = PrefixSums::new(self.roles.open.iter().copied().map(u64::from));
+        let open_services = PrefixSums::new(self.roles.takes_part.iter().copied().map(u64::from));
         let mut sum = 0;
         self.for_each_node(potentials, |node| {
             let fixed = fixed_loads.within(&node);
@@ -296,7 +304,7 @@ impl PrefixSums {
 pub(super) fn min_node_term(
     band: Band,
     fixed: u64,
-    slope: i64,
+    slope: i128,
     weight: i64,
     max_placed: i64,
 ) -> i128 {
@@ -305,7 +313,7 @@ pub(super) fn min_node_term(
         let placed = placed.clamp(0, max_placed);
         let load = fixed + u64::try_from(placed).expect("clamped to 0 or more");
         let penalty = i128::from(weight) * i128::from(band.distance(load));
-        penalty + i128::from(slope) * i128::from(placed)
+        penalty + slope * i128::from(placed)
     };
     // The term is convex and piecewise linear, so it has its minimum at an end of a piece.
     let piece_ends = [0, placed_to_reach(band.floor), placed_to_reach(band.ceil), max_placed];

@@ -37,9 +37,12 @@
 //!   in addition to the held ones. If these leave it no room, [`waiver`] finds its result.
 //! - A decommission moves the replicas that leave. Each base places as many as leave it, but at
 //!   most as many as it then lacks.
+//!
+//! If bases may exceed the default caps, the term of each base includes the [`prices`] of its excess.
 
 mod bound;
 mod greedy;
+mod prices;
 mod result;
 mod savings;
 mod terms;
@@ -51,6 +54,7 @@ mod tests;
 pub(crate) use result::WrongResult;
 pub(crate) use terms::{CountedBands, Counts, Role, Terms};
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
@@ -59,7 +63,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::cluster::{Base, Digits, Domain, Level, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, write_other_digits};
-use crate::placement::{Bounds, Held, RulesInForce, ShareKind, Shares, Unsatisfiable};
+use crate::placement::{Bounds, Held, RulesInForce, ShareKind, Shares, ShortBases, Unsatisfiable};
 use crate::proof::goal::Goal;
 use crate::util::{Brief, Limit, Shown, debug_struct};
 
@@ -70,6 +74,12 @@ pub(crate) const SERVICE_WEIGHT: i64 = 1 << 40;
 /// The cost of a replica outside the band of a domain.
 pub(crate) const DOMAIN_WEIGHT: i64 = 1 << 20;
 
+/// The cost of one unit of excess. It outranks all loads and moves.
+pub(crate) const EXCESS_WEIGHT: i128 = 1 << 60;
+
+/// The largest absolute value of a number that counts in units of [`EXCESS_WEIGHT`], so that no sum overflows.
+const MAX_EXCESS_NUMBER: i64 = 1 << 24;
+
 /// The largest absolute value of a number in a certificate, so that no sum overflows.
 const MAX_NUMBER: i64 = 1 << 60;
 
@@ -79,7 +89,8 @@ const MAX_NUMBER: i64 = 1 << 60;
 /// A service is named by its address. A domain is named by its tokens down to its level, and
 /// missing tokens are empty: a rack is `site.rack`, and a host without site and rack is `..host1`.
 /// An absent number is 0. With serde, a certificate is `{"root": 0, "site": {}, "rack":
-/// {"par1.r01": -1}, "host": {}, "volume": {}, "service": {"10.0.1.8:6112": 1}}`.
+/// {"par1.r01": -1}, "host": {}, "volume": {}, "service": {"10.0.1.8:6112": 1}}`. A plan whose bases exceed the default caps
+/// needs wider numbers: the key [`excess`](Certificate::excess) has their upper parts.
 ///
 /// [`Certificate::lower_bound`] computes the bound. It is true whatever the numbers are: wrong
 /// numbers only make it lower. `guide::proof` shows why, and computes a
@@ -125,13 +136,15 @@ pub struct Certificate {
     volume: NamedPotentials,
     #[serde(deserialize_with = "read_named")]
     service: NamedPotentials,
+    #[serde(deserialize_with = "read_excess", skip_serializing_if = "Option::is_none")]
+    excess: Option<Box<Self>>,
 }
 
 impl fmt::Debug for Certificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         debug_struct! { f, self => Certificate {
             root, site: Brief(site), rack: Brief(rack), host: Brief(host), volume: Brief(volume),
-            service: Brief(service),
+            service: Brief(service), excess,
         }}
     }
 }
@@ -165,6 +178,13 @@ impl Certificate {
         &self,
     ) -> impl DoubleEndedIterator<Item = (&str, i64)> + ExactSizeIterator + Clone {
         self.service.iter().map(|(address, number)| (&**address, *number))
+    }
+
+    /// Further numbers, each of which counts 2^60 times: the cost of one unit of
+    /// [excess](crate::RulesInForce). `None` if they are all 0.
+    #[must_use]
+    pub fn excess(&self) -> Option<&Self> {
+        self.excess.as_deref()
     }
 
     /// The same certificate with another number for the root.
@@ -212,7 +232,7 @@ impl Certificate {
     ///
     /// The cost of a rebalance without held services or bases is its number of moves. If loads may
     /// have to be outside their bands, each replica outside the band of a service adds 2^40, and
-    /// each one outside that of a domain 2^20. The bands are those of a new plan, and all of them
+    /// each one outside that of a domain 2^20. Each unit of excess adds 2^60. The bands are those of a new plan, and all of them
     /// count. [`Plan::verify`](crate::Plan::verify) uses those that a stored plan was made for: a
     /// decommission [can ignore the domains](crate::Strategy::Optimal).
     ///
@@ -231,9 +251,15 @@ impl Certificate {
     ) -> Result<i128, CertificateError> {
         let (mapping, places) = mapping.located(topology);
         let topology = goal.drained(&mapping, topology)?;
-        let rules = goal.rules_in_force((&mapping, &places), &topology);
-        let bounds = goal.bounds(&mapping, &topology, rules, None);
-        let bounds = bounds.map_err(CertificateError::Unsatisfiable)?;
+        let bounds_on = |topology: &Topology| {
+            let mut rules = goal.rules_in_force((&mapping, &places), topology);
+            if self.excess.is_some() {
+                rules = rules.with_prices(goal.rules(), topology);
+            }
+            goal.bounds(&mapping, topology, (rules, &ShortBases::NONE), None)
+        };
+        let topology = goal.closing(&mapping, Cow::Owned(topology), bounds_on);
+        let bounds = bounds_on(&topology).map_err(CertificateError::Unsatisfiable)?;
         let potentials = self.potentials(&topology)?;
         let terms = Terms::new((&mapping, places), &topology, &bounds, goal)?;
         Ok(terms.bound(&potentials, None))
@@ -257,6 +283,9 @@ impl Certificate {
                 return Err(CertificateError::UnknownService { service: address.to_owned() });
             };
             potentials.services[topology.place(service).index()] = number;
+        }
+        if let Some(excess) = &self.excess {
+            potentials.excess = Some(Box::new(excess.potentials(topology)?));
         }
         Ok(potentials)
     }
@@ -292,18 +321,38 @@ impl Goal {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
-        rules: RulesInForce,
+        (rules, short): (RulesInForce, &ShortBases),
         stored: Option<ShareKind>,
     ) -> Result<Bounds, Unsatisfiable> {
-        let shares = self.plain_shares(mapping, topology, rules)?.tolerance(self.tolerance());
+        let shares =
+            self.plain_shares(mapping, topology, (rules, short))?.tolerance(self.tolerance());
         let held = match self {
-            Self::Rebalance(options) => Held::new(mapping, topology, &options.hold, &[]),
+            Self::Rebalance(options) => Held::new(mapping, topology, &options.hold),
             Self::Decommission { services, options } => {
-                let held = Held::new(mapping, topology, &options.hold, services);
+                let held = Held::of_decommission(mapping, topology, &options.hold, services);
                 if rules.is_loosened() { held.with_overloaded(services) } else { held }
             }
         };
-        Ok(Bounds::new(&held, rules, shares.choose(&held, rules, stored)))
+        Ok(Bounds {
+            short: short.clone(),
+            ..Bounds::new(&held, rules, shares.choose(&held, rules, stored))
+        })
+    }
+
+    /// The topology of a new plan, in which closed services below their bands count with their loads. In a
+    /// decommission, all closed services do.
+    pub(crate) fn closing<'a>(
+        &self,
+        mapping: &PrefixMapping,
+        topology: Cow<'a, Topology>,
+        bounds_on: impl Fn(&Topology) -> Result<Bounds, Unsatisfiable>,
+    ) -> Cow<'a, Topology> {
+        match self {
+            Self::Rebalance(_) => {
+                mapping.closing(topology, |topology| Some(bounds_on(topology).ok()?.shares))
+            }
+            Self::Decommission { .. } => topology,
+        }
     }
 
     /// The shares in which held services count like all others.
@@ -315,9 +364,18 @@ impl Goal {
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
-        rules: RulesInForce,
+        (rules, short): (RulesInForce, &ShortBases),
     ) -> Result<Shares, Unsatisfiable> {
         let digits = mapping.digits();
+        if !short.is_empty() {
+            let absent = terms::absent_replicas(mapping, topology, self).unwrap_or_default();
+            return Ok(Shares::of_repair(
+                topology,
+                digits,
+                rules,
+                absent.fixed + short.lacking(rules.replicas()),
+            ));
+        }
         Shares::under(topology, digits, rules).or_else(|proof| {
             let absent = terms::absent_replicas(mapping, topology, self).unwrap_or_default();
             let counts_further = absent.fixed == 0 && proof.max_load.is_some();
@@ -367,7 +425,7 @@ impl fmt::Display for Certificate {
         for (address, number) in self.services() {
             write!(f, ", {} {number}", Shown(address))?;
         }
-        Ok(())
+        self.excess().map_or(Ok(()), |excess| write!(f, "; excess: {excess}"))
     }
 }
 
@@ -379,13 +437,25 @@ pub(crate) struct Potentials {
     /// By level, in the order of [`Topology::domains`].
     pub(crate) domains: [Vec<i64>; 4],
     pub(crate) root: i64,
+    /// Further numbers in units of [`EXCESS_WEIGHT`].
+    pub(crate) excess: Option<Box<Self>>,
 }
 
 impl Potentials {
     fn zeros(topology: &Topology) -> Self {
         let zeros = |level| vec![0; topology.domains(level).len()];
         let services = vec![0; topology.services().len()];
-        Self { services, domains: Level::ALL.map(zeros), root: 0 }
+        Self { services, domains: Level::ALL.map(zeros), root: 0, excess: None }
+    }
+
+    /// One of the numbers, with its upper part.
+    #[inline]
+    pub(crate) fn wide(&self, number_in: impl Fn(&Self) -> i64) -> i128 {
+        let lower = i128::from(number_in(self));
+        match &self.excess {
+            Some(upper) => i128::from(number_in(upper)) * EXCESS_WEIGHT + lower,
+            None => lower,
+        }
     }
 
     /// The same numbers by name.
@@ -405,6 +475,7 @@ impl Potentials {
             host: domains(Level::Host),
             volume: domains(Level::Volume),
             service: services.collect(),
+            excess: self.excess.as_ref().map(|excess| Box::new(excess.by_name(topology))),
         }
     }
 }
@@ -423,6 +494,23 @@ fn padded_name(topology: &Topology, domain: &Domain) -> Box<str> {
 /// Reads the number of the root.
 fn read_root<'de, D: Deserializer<'de>>(deserializer: D) -> Result<i64, D::Error> {
     check_range(i64::deserialize(deserializer)?).map_err(D::Error::custom)
+}
+
+/// Reads the upper parts of the numbers.
+fn read_excess<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Box<Certificate>>, D::Error> {
+    let excess = Certificate::deserialize(deserializer)?;
+    let domains = Level::ALL.into_iter().flat_map(|level| excess.domains(level));
+    let mut numbers =
+        domains.chain(excess.services()).map(|(_, number)| number).chain([excess.root]);
+    if excess.excess.is_some() || numbers.any(|number| number.abs() > MAX_EXCESS_NUMBER) {
+        return Err(D::Error::custom(
+            "expected numbers from -2^24 to 2^24, and no further key \"excess\"",
+        ));
+    }
+    drop(numbers);
+    Ok(Some(Box::new(excess)))
 }
 
 /// Reads an object with a number for each name. Each name may occur once.

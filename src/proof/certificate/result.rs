@@ -3,6 +3,7 @@
 //! The bound is for plans that leave fixed replicas where they are, and that place as many replicas
 //! as the rules allow. Any other plan could have fewer moves, so the bound says nothing about it.
 
+use super::EXCESS_WEIGHT;
 use super::greedy::Greedy;
 use super::terms::{NameRoles, Replicas, Role, Terms};
 use super::waiver::Waivers;
@@ -27,14 +28,13 @@ pub(crate) enum WrongResult {
 #[derive(Clone, Copy)]
 struct Transition<'a> {
     base: Base,
-    is_frozen: bool,
     before: &'a Replicas,
     /// Here the own replicas are those that the plan has placed, whether they are new or not.
     after: &'a Replicas,
 }
 
 impl Terms<'_> {
-    /// Checks the result of a plan, and returns its penalty for loads outside their bands. Fixed
+    /// Checks the result of a plan, and returns its penalty for excess and for loads outside their bands. Fixed
     /// replicas have to stay, and each base needs as many replicas as the rules allow. Returns 0
     /// without a check if the goal keeps all loads in their bands.
     ///
@@ -55,14 +55,23 @@ impl Terms<'_> {
         };
 
         let mut loads = vec![0; self.roles.open.len()];
+        let mut taken = Vec::new();
+        let mut excess = 0;
         self.for_each_transition(after, |transition| {
             checker.check(transition)?;
+            if !self.priced_caps.is_empty() {
+                taken.clone_from(&transition.before.fixed);
+                for &place in &transition.after.own {
+                    excess += checker.waivers.price(&taken, place) as i128;
+                    taken.push(place);
+                }
+            }
             for place in transition.after.own.iter().chain(&transition.before.fixed) {
                 loads[place.index()] += 1;
             }
             Ok(())
         })?;
-        Ok(self.penalty(&self.without_unavailable(loads)))
+        Ok(excess * EXCESS_WEIGHT + self.penalty(&self.without_unavailable(loads)))
     }
 
     /// Rejects a plan that changes replicas which the goal leaves where they are.
@@ -85,11 +94,15 @@ impl Terms<'_> {
         let mut before = Replicas::default();
         let mut after = Replicas::default();
         let bases = self.mapping.digits().bases().enumerate();
-        let rows = self.mapping.rows().zip(result.rows());
-        for ((index, base), (old_row, new_row)) in bases.zip(rows) {
+        for ((index, base), new_row) in bases.zip(result.rows()) {
             let is_frozen = self.roles.is_frozen(index);
-            self.names.split(old_row, is_frozen, &mut before);
+            self.split(index, &mut before);
             self.split_after(new_row, &result_names, is_frozen, &before, &mut after);
+            // A short base keeps its dead peers until it changes.
+            if self.is_short(index) && self.mapping.services_of(base).eq(result.services_of(base)) {
+                after.leaving.clone_from(&before.leaving);
+                after.counts.leaving = before.counts.leaving;
+            }
 
             // The counts include replicas on unknown services, which have no place to compare.
             let has_same_fixed = after.counts.fixed == before.counts.fixed
@@ -97,7 +110,7 @@ impl Terms<'_> {
             if !has_same_fixed {
                 return Err(WrongResult::Changed { base });
             }
-            visit(Transition { base, is_frozen, before: &before, after: &after })?;
+            visit(Transition { base, before: &before, after: &after })?;
         }
         Ok(())
     }
@@ -117,7 +130,8 @@ impl Terms<'_> {
             let place = names.place[name];
             let is_fixed = is_frozen || names.role[name] == Role::Fixed;
             let was_there = is_fixed && (place.is_none() || before.fixed.contains(&place));
-            let is_open = place.is_some() && self.roles.open[place.index()];
+            let is_open =
+                (place.is_some() && self.roles.open[place.index()]) || before.own.contains(&place);
             // In a decommission, a service can have fixed replicas and also get new ones.
             let role = if is_open && !was_there {
                 Role::Own
@@ -144,8 +158,8 @@ struct Checker<'a> {
 impl Checker<'_> {
     #[inline]
     fn check(&mut self, transition: Transition<'_>) -> Result<(), WrongResult> {
-        let Transition { base, is_frozen, before, after } = transition;
-        let to_place = self.terms.to_place(before.counts, is_frozen);
+        let Transition { base, before, after } = transition;
+        let to_place = before.to_place;
         let mut possible = self.greedy.min_term(&before.own, &before.fixed, to_place).placed;
         let placed = after.own.len();
         let keeps_caps = if possible == to_place {
@@ -172,9 +186,9 @@ impl Checker<'_> {
 
     /// Checks a base that has no room for all its replicas because of held services.
     fn check_without_room(&mut self, transition: Transition<'_>) -> Result<(), WrongResult> {
-        let Transition { base, before, after, .. } = transition;
+        let Transition { base, before, after } = transition;
         let terms = self.terms;
-        let waived = self.waivers.choose(before, before.counts.lacking(terms.replicas));
+        let waived = self.waivers.choose(before);
 
         let not_fixed = [&after.own[..], &after.leaving].concat();
         if after.own.len() > waived.placed
@@ -189,7 +203,7 @@ impl Checker<'_> {
         let lacking_replicas = waived.placed + waived.stay - after.own.len() - after.counts.leaving;
         // The base also keeps as many replicas up as it had, up to the wanted number.
         let not_fixed_up = not_fixed.iter().filter(|&&place| terms.is_up(place)).count();
-        let min_up = before.counts.up.min(terms.replicas);
+        let min_up = before.counts.up.min(before.wanted);
         let lacking_up = min_up.saturating_sub(before.counts.fixed_up + not_fixed_up);
         let lacking = lacking_replicas.max(lacking_up);
         if lacking > 0 {

@@ -10,7 +10,7 @@ use super::{CertificateError, DOMAIN_WEIGHT, Potentials, SERVICE_WEIGHT};
 use crate::cluster::{Base, Level, Service, ServiceIndex, Topology};
 use crate::mapping::{PrefixMapping, distinct, least_up};
 use crate::options::{DecommissionOptions, RebalanceOptions};
-use crate::placement::{Band, Bounds, RuleCaps, Shares};
+use crate::placement::{Band, Bounds, RuleCaps, Shares, ShortBases};
 use crate::proof::goal::Goal;
 use crate::util::{MappingIndex, Place};
 
@@ -25,10 +25,13 @@ pub(crate) struct Terms<'a> {
     pub(super) caps: Caps,
     /// The caps of each rule on its own, for bases that waive some rules.
     pub(super) by_rule: &'a [RuleCaps],
+    /// The default caps that a base may exceed at a price.
+    pub(super) priced_caps: Vec<(Level, u16)>,
     /// The number of replicas that the rules want for each base.
     pub(super) replicas: usize,
+    short: &'a ShortBases,
     /// Whether loads may have to be outside their bands.
-    pub(super) may_miss_bands: bool,
+    pub(crate) may_miss_bands: bool,
     bands: CountedBands,
 }
 
@@ -42,15 +45,15 @@ impl<'a> Terms<'a> {
         goal: &Goal,
     ) -> Result<Self, CertificateError> {
         let roles = Roles::new(mapping, topology, &places, goal)?;
-        let Bounds { shares, caps, .. } = bounds;
-        // A put-locked service counts as held.
-        let may_miss_bands = goal.may_miss_bands() || topology.put_locked().next().is_some();
+        let Bounds { rules, shares, caps, short, .. } = bounds;
         Ok(Self {
             names: NameRoles::new(mapping, topology, places, &roles),
             caps: Caps::new(topology, caps),
             by_rule: &caps.by_rule,
             replicas: goal.rules().replicas().into(),
-            may_miss_bands,
+            may_miss_bands: goal.may_miss_bands_of(bounds, topology),
+            priced_caps: rules.priced_caps().collect(),
+            short,
             bands: CountedBands::All,
             mapping,
             topology,
@@ -75,15 +78,45 @@ impl<'a> Terms<'a> {
         self.mapping.num_bases() * self.replicas
     }
 
-    /// The number of replicas that a base places if the rules allow it.
-    pub(super) fn to_place(&self, counts: Counts, is_frozen: bool) -> usize {
-        if is_frozen {
+    /// Groups the replicas of a base by role. All replicas of a frozen base are fixed. A short base counts
+    /// as if its leaving replicas were gone.
+    pub(super) fn split(&self, base: usize, replicas: &mut Replicas) {
+        let is_frozen = self.roles.is_frozen(base);
+        replicas.clear();
+        replicas.wanted = self.replicas;
+        let short = self.short.replicas(base).filter(|_| !is_frozen);
+        for name in distinct(self.mapping.row(base)).map(MappingIndex::index) {
+            let role = if is_frozen { Role::Fixed } else { self.names.role[name] };
+            let is_up = self.names.up[name];
+            if short.is_none() || role != Role::Leaving || is_up {
+                replicas.add(role, self.names.place[name], is_up);
+            }
+        }
+
+        let counts = replicas.counts;
+        replicas.to_place = if is_frozen {
             0
+        } else if let Some(short) = short {
+            // No claim lets a base give up a replica that it needs.
+            replicas.wanted = short.max(counts.up).min(self.replicas);
+            counts.lacking(replicas.wanted)
         } else if self.roles.is_decommission {
             counts.to_replace(self.replicas)
         } else {
             counts.lacking(self.replicas)
-        }
+        };
+    }
+
+    /// Whether a base may keep the peers that are down, since it doesn't get all its replicas.
+    pub(super) fn is_short(&self, base: usize) -> bool {
+        self.short.replicas(base).is_some()
+    }
+
+    /// Whether all bases place their replicas alike, on open services and without prices.
+    pub(super) fn is_plain(&self) -> bool {
+        self.short.is_empty()
+            && self.priced_caps.is_empty()
+            && self.roles.open == self.roles.takes_part
     }
 
     /// Turns loads by name into loads by place. The loads of unknown names are dropped.
@@ -114,12 +147,14 @@ impl<'a> Terms<'a> {
             CountedBands::OfServices => 0,
         };
         // For each place, the number of the domain around it at the previous level.
-        let mut parent_potentials = vec![potentials.root; potentials.services.len()];
+        let mut parent_potentials =
+            vec![potentials.wide(|numbers| numbers.root); potentials.services.len()];
         for level in Level::ALL {
             let bands = self.shares.domain_bands(level);
-            let domains =
-                self.topology.domains(level).iter().zip(&potentials.domains[level.index()]);
-            for ((domain, &number), band) in domains.zip(bands) {
+            for ((index, domain), band) in
+                self.topology.domains(level).iter().enumerate().zip(bands)
+            {
+                let number = potentials.wide(|numbers| numbers.domains[level.index()][index]);
                 let Range { start, end } = domain.members();
                 let slope = number - parent_potentials[start];
                 parent_potentials[start..end].fill(number);
@@ -135,7 +170,8 @@ impl<'a> Terms<'a> {
                     end: place + 1,
                     band: self.shares.service_band(index),
                     max_load: service.limit(u64::MAX),
-                    slope: potentials.services[place] - parent_potentials[place],
+                    slope: potentials.wide(|numbers| numbers.services[place])
+                        - parent_potentials[place],
                     weight: SERVICE_WEIGHT,
                 });
             }
@@ -149,6 +185,11 @@ impl<'a> Terms<'a> {
     /// Whether all replicas of a base stay.
     pub(crate) fn is_frozen(&self, base: usize) -> bool {
         self.roles.is_frozen(base)
+    }
+
+    /// Whether the plan decides on the load of a service of the topology.
+    pub(crate) fn takes_part(&self, service: ServiceIndex) -> bool {
+        self.roles.takes_part[self.topology.place(service).index()]
     }
 
     /// Whether a service of the topology can get replicas.
@@ -174,7 +215,7 @@ pub(super) struct Node {
     /// Only fixed replicas can exceed this load.
     pub(super) max_load: u64,
     /// Its number minus the number of its parent.
-    pub(super) slope: i64,
+    pub(super) slope: i128,
     /// The cost of a replica outside its band.
     pub(super) weight: i64,
 }
@@ -199,6 +240,8 @@ pub(super) struct Roles {
     by_unknown_name: BTreeMap<Box<str>, Role>,
     /// For each service by place, whether it can get replicas.
     pub(super) open: Vec<bool>,
+    /// For each service by place, whether it is open or can keep replicas that aren't fixed.
+    pub(super) takes_part: Vec<bool>,
     /// For each base, whether it is *frozen*: the plan must not change it. Empty if no base is
     /// frozen.
     frozen: Vec<bool>,
@@ -268,14 +311,16 @@ impl Roles {
         let mut roles = Self {
             by_place: available.iter().map(role).collect(),
             by_unknown_name: BTreeMap::new(),
+            takes_part: available.clone(),
             open: available,
             frozen,
             is_decommission: false,
         };
 
-        let mut held = resolve(mapping, topology, options.get_hold())?;
-        held.services.extend(topology.put_locked());
-        roles.close(topology, held, Role::Fixed);
+        for closed in topology.closed() {
+            roles.open[topology.place(closed).index()] = false;
+        }
+        roles.close(topology, resolve(mapping, topology, options.get_hold())?, Role::Fixed);
         Ok(roles)
     }
 
@@ -293,11 +338,13 @@ impl Roles {
         };
         let names = mapping.boxed_names().iter().zip(places);
         let unknown = names.filter(|(_, place)| place.is_none());
-        let is_open = |service: &Service| service.is_available() && !service.is_put_locked();
+        let is_open = |service: &Service| service.is_available() && !service.is_closed();
+        let open: Vec<_> = topology.by_place().map(is_open).collect();
         let mut roles = Self {
             by_place: vec![Role::Fixed; topology.services().len()],
             by_unknown_name: unknown.map(|(name, _)| (name.clone(), Role::Fixed)).collect(),
-            open: topology.by_place().map(is_open).collect(),
+            takes_part: open.clone(),
+            open,
             frozen,
             is_decommission: true,
         };
@@ -316,6 +363,7 @@ impl Roles {
             let place = topology.place(service).index();
             self.by_place[place] = role;
             self.open[place] = false;
+            self.takes_part[place] = false;
         }
         for name in names.unknown {
             self.by_unknown_name.insert(name, role);
@@ -416,15 +464,6 @@ impl NameRoles {
         let role = mapping.names().zip(&place).map(role_of).collect();
         Self { role, up: topology.are_up(&place), place }
     }
-
-    /// Groups the replicas of a base by role. All replicas of a frozen base are fixed.
-    pub(super) fn split(&self, row: &[MappingIndex], is_frozen: bool, replicas: &mut Replicas) {
-        replicas.clear();
-        for name in distinct(row) {
-            let role = if is_frozen { Role::Fixed } else { self.role[name.index()] };
-            replicas.add(role, self.place[name.index()], self.up[name.index()]);
-        }
-    }
 }
 
 /// The places of the replicas of one base, by role. Replicas on unknown services are only counted.
@@ -434,6 +473,10 @@ pub(super) struct Replicas {
     pub(super) fixed: Vec<Place>,
     pub(super) leaving: Vec<Place>,
     pub(super) counts: Counts,
+    /// The number of replicas that the base should have.
+    pub(super) wanted: usize,
+    /// The number that it places if the rules allow it.
+    pub(super) to_place: usize,
 }
 
 impl Replicas {
@@ -493,14 +536,14 @@ impl Counts {
 
     /// The number of replicas that the base lacks, counting its fixed ones. If fixed ones are down, it
     /// may need more, so that enough replicas are up.
-    pub(super) fn lacking(self, replicas: usize) -> usize {
+    pub(crate) fn lacking(self, replicas: usize) -> usize {
         let lacking_up = self.least_up(replicas).saturating_sub(self.fixed_up);
         replicas.saturating_sub(self.fixed).max(lacking_up)
     }
 
     /// The number of replicas that the base gets in a decommission: as many as leave it, but at
     /// most as many as it then lacks.
-    pub(super) fn to_replace(self, replicas: usize) -> usize {
+    pub(crate) fn to_replace(self, replicas: usize) -> usize {
         self.lacking(replicas).min(self.leaving)
     }
 }

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::bound::min_node_term;
 use super::greedy::{Caps, Greedy, MinTerm};
 use super::*;
-use crate::placement::{Band, DomainCaps};
+use crate::placement::{Band, DomainCaps, ShortBases};
 use crate::planner::tests::{Instance, capped, cluster, instance};
 use crate::util::{Place, depth};
 
@@ -118,7 +118,7 @@ proptest! {
             i128::from(miss) * 3 + i128::from(slope * placed)
         };
         let min_cost = (0..=max_placed).map(cost).min();
-        prop_assert_eq!(Some(min_node_term(band, fixed, slope, 3, max_placed)), min_cost);
+        prop_assert_eq!(Some(min_node_term(band, fixed, slope.into(), 3, max_placed)), min_cost);
     }
 }
 
@@ -139,7 +139,7 @@ proptest! {
         let goal = Goal::Rebalance(instance.options());
         let (mapping, places) = mapping.located(topology);
         let rules = goal.rules().in_force(topology, mapping.digits());
-        let Ok(bounds) = goal.bounds(&mapping, topology, rules, None) else {
+        let Ok(bounds) = goal.bounds(&mapping, topology, (rules, &ShortBases::NONE), None) else {
             return Err(TestCaseError::reject("no shares"));
         };
         let terms = Terms::new((&mapping, places), topology, &bounds, &goal).unwrap();
@@ -161,6 +161,7 @@ proptest! {
             services: draw(topology.services().len()),
             domains: Level::ALL.map(|level| draw(topology.domains(level).len())),
             root: draw(1)[0],
+            excess: None,
         };
         prop_assert_eq!(potentials.by_name(topology).potentials(topology).unwrap(), potentials);
     }

@@ -6,7 +6,7 @@
 //! finds the cheapest of the largest sets. If this set is too small, some replicas *stay* that
 //! should leave.
 //!
-//! Such a base has no floors, and may exceed the bare caps. In a decommission, it waives no rule.
+//! Such a base has no floors. In a decommission, it waives no rule.
 //!
 //! Each set of waived rules is tried, and the one that leaves the fewest broken rules is used. Ties
 //! go to the set with the fewest rules, then to the first. Each of these counts as one broken rule:
@@ -71,8 +71,6 @@ struct Case<'a> {
     before: &'a Replicas,
     /// The places of all its replicas.
     old_places: Vec<Place>,
-    /// The number of replicas that it should place.
-    to_place: usize,
     /// The services that it can place, the cheapest first.
     offers: Vec<Priced>,
     /// The known services that it should leave. Those that are up come first.
@@ -104,19 +102,19 @@ impl<'a> Waivers<'a> {
         }
     }
 
-    /// The result for a base that should place `to_place` replicas, if it can.
-    pub(super) fn choose(&mut self, before: &Replicas, to_place: usize) -> Waived {
+    /// The result for a base that has no room for all the replicas that it should place.
+    pub(super) fn choose(&mut self, before: &Replicas) -> Waived {
         let old_places = before.all_places();
         let offers = self.offers(before, &old_places);
         let mut leaving = before.leaving.clone();
         leaving.sort_by_key(|&place| !self.terms.is_up(place));
-        let case = Case { before, old_places, to_place, offers, leaving };
+        let case = Case { before, old_places, offers, leaving };
 
         let broken_by_fixed = self.broken_by(&before.fixed);
         let broken_rules = |waived: &Waived| {
             let broken_caps = waived.rules.or(broken_by_fixed).len() as usize;
             let replicas = before.counts.fixed + waived.placed + waived.stay;
-            let wrong_count = usize::from(replicas != self.terms.replicas);
+            let wrong_count = usize::from(replicas != before.wanted);
             broken_caps + waived.stay + wrong_count
         };
 
@@ -158,13 +156,13 @@ impl<'a> Waivers<'a> {
         let before = case.before;
         let mut taken = before.fixed.clone();
         let MinTerm { cost, placed } =
-            self.take_offers(&mut taken, &case.offers, case.to_place, (rules, &case.old_places));
+            self.take_offers(&mut taken, &case.offers, before.to_place, (rules, &case.old_places));
 
         // The base must not fall below these numbers. Placed replicas count for both, since they
         // are up.
         let counts = before.counts;
-        let min_replicas = counts.all.min(self.terms.replicas);
-        let min_up = counts.least_up(self.terms.replicas);
+        let min_replicas = counts.all.min(before.wanted);
+        let min_up = counts.least_up(before.wanted);
         let mut lacking_up = min_up.saturating_sub(counts.fixed_up + placed);
         let stay = min_replicas.saturating_sub(counts.fixed + placed).max(lacking_up);
 
@@ -206,13 +204,35 @@ impl<'a> Waivers<'a> {
         if taken.contains(&place) {
             return false;
         }
-        self.caps.iter().all(|caps| {
-            let mut cap = self.cap_around(caps, place);
-            if waived.has(caps.rule) {
-                cap = cap.max(self.count_around(old_places, place, caps.level));
-            }
-            self.count_around(taken, place, caps.level) < cap
-        })
+        self.caps.iter().all(|caps| self.has_room(caps, taken, place, (waived, old_places)))
+    }
+
+    /// The same for the caps of one rule at one level.
+    pub(super) fn has_room(
+        &self,
+        caps: &RuleCaps,
+        taken: &[Place],
+        place: Place,
+        (waived, old_places): (RuleSet, &[Place]),
+    ) -> bool {
+        let mut cap = self.cap_around(caps, place);
+        if waived.has(caps.rule) {
+            cap = cap.max(self.count_around(old_places, place, caps.level));
+        }
+        self.count_around(taken, place, caps.level) < cap
+    }
+
+    /// The index of the domain around a place.
+    pub(super) fn domain(&self, level: Level, place: Place) -> usize {
+        self.domains[level.index()][place.index()].into()
+    }
+
+    /// The price of one more replica at a place, for a base with the services `taken`.
+    pub(super) fn price(&self, taken: &[Place], place: Place) -> usize {
+        let in_domain = |&(level, cap): &(Level, u16)| {
+            (self.count_around(taken, place, level) + 1).saturating_sub(cap.into())
+        };
+        self.terms.priced_caps.iter().map(in_domain).sum()
     }
 
     /// The cap of the domain around a place.

@@ -123,7 +123,6 @@ impl PrefixMapping {
         base: Base,
         options: &RebalanceOptions,
     ) -> Result<ExplainedBase, RebalanceError> {
-        let topology = &*self.limiting(topology);
         let context = Context::new(self, topology, options)?;
         let mut names: Vec<_> = context.mapping.services_of(base).collect();
         names.dedup();

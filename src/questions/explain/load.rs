@@ -133,7 +133,6 @@ impl PrefixMapping {
         name: &str,
         options: &RebalanceOptions,
     ) -> Result<ExplainedLoad, RebalanceError> {
-        let topology = &*self.limiting(topology);
         let context = Context::new(self, topology, options)?;
         let selected = Selection::new(&context.mapping, topology, &[name.to_owned()])?;
         let addresses = selected.names(&context.mapping, topology);

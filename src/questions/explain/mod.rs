@@ -71,9 +71,10 @@ pub enum ServiceState {
     Open,
     /// The service keeps its replicas and gets no new ones, because the options hold it.
     Held,
-    /// The service keeps its replicas and gets no new ones, because it is
-    /// [put-locked](crate::Service::is_put_locked).
+    /// The service is [closed](crate::Service::is_closed) by a put lock.
     PutLocked,
+    /// The service is closed, because its disk is nearly full.
+    Full,
     /// The service loses its replicas, because the options drain it.
     Drained,
     /// The service loses its replicas, because its score is 0 or less.
@@ -90,6 +91,7 @@ impl ServiceState {
         Self::Open,
         Self::Held,
         Self::PutLocked,
+        Self::Full,
         Self::Drained,
         Self::Unavailable,
         Self::Down,
@@ -109,6 +111,7 @@ impl fmt::Display for ServiceState {
             Self::Open => "available",
             Self::Held => "held",
             Self::PutLocked => "put-locked",
+            Self::Full => "full",
             Self::Drained => "drained",
             Self::Unavailable => "unavailable",
             Self::Down => "down",
@@ -157,14 +160,15 @@ impl<'a> Context<'a> {
         options: &RebalanceOptions,
     ) -> Result<Self, RebalanceError> {
         let goal = Goal::Rebalance(mapping.options_of_plan(topology, options)?);
-        let task = Task::repairing(mapping, topology, goal.clone())?;
+        let task = Task::repairing(mapping, topology, &goal)?;
         // A repair that lacks room holds services and bases which the caller hasn't held.
-        let given = match task.lack_of_room {
-            Some(_) => Task::new(mapping, &topology.without_max_loads(), goal)?.goal,
-            None => task.goal.clone(),
-        };
+        let given = task.lack_of_room.as_ref().map_or(&task.goal, |lack| &lack.goal).clone();
         let Task {
-            mapping, topology: drained, bounds: Bounds { rules, shares, caps }, goal, ..
+            mapping,
+            topology: drained,
+            bounds: Bounds { rules, shares, caps, .. },
+            goal,
+            ..
         } = task;
         let (Goal::Rebalance(planned), Goal::Rebalance(options)) = (goal, given) else {
             unreachable!("the goal is a rebalance")
@@ -183,7 +187,7 @@ impl<'a> Context<'a> {
         // In the task's topology, a drained service looks like any unavailable one.
         let states =
             topology.services().iter().map(|service| state_of(service, &options)).collect();
-        let rules = rules.to_rules();
+        let rules = rules.hard();
         Ok(Self { mapping, topology: drained, rules, options, caps, shares, report, loads, states })
     }
 
@@ -249,10 +253,12 @@ fn state_of(service: &Service, options: &RebalanceOptions) -> ServiceState {
         ServiceState::Down
     } else if contains(&options.drain, service.address()) {
         ServiceState::Drained
-    } else if service.is_put_locked() {
-        ServiceState::PutLocked
     } else if contains(&options.hold, service.address()) {
         ServiceState::Held
+    } else if service.is_put_locked() {
+        ServiceState::PutLocked
+    } else if service.is_closed() {
+        ServiceState::Full
     } else if service.is_available() {
         ServiceState::Open
     } else {

@@ -22,8 +22,7 @@ pub struct Replica {
     pub location: Option<Location>,
     /// The state of the service.
     pub state: ServiceState,
-    /// Whether the service keeps the base even if this breaks rules, because the options hold it or
-    /// because it is put-locked.
+    /// Whether the service keeps the base even if this breaks rules, because the options hold it.
     #[serde(rename = "held")]
     pub is_held: bool,
     /// The service in the topology. `None` if the topology lacks it.

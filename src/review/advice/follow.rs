@@ -47,6 +47,7 @@ impl RulesFile {
                 Setting::Degradation(lost) => self.degradation = Some(Degradation::Domains(*lost)),
                 Setting::Replicas(replicas) => self.replicas = Some(*replicas),
                 Setting::MaxLoad(load) => self.raise_max_loads(*load, &advice.review.topology),
+                Setting::Open(loads) => self.max_load.extend(loads.clone()),
                 Setting::MaxMoves(_)
                 | Setting::MaxMovesPerBase(_)
                 | Setting::NoLimit

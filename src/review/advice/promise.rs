@@ -56,9 +56,6 @@ impl Promise<'_> {
                 !new.plan.is_empty() && Problems::of(unheld_check(new)) < Problems::of(old_check)
             }
             Concern::Unfinished => Problems::of(new_check) < Problems::of(old_check),
-            Concern::Lock => {
-                case.load(new_check, &drawback.names) < case.load(old_check, &drawback.names)
-            }
             Concern::Evacuation | Concern::Balance | Concern::EmptyHost => true,
             // The other promises follow from the rules, so they hold if the result keeps the rules.
             _ => new.is_clean(),

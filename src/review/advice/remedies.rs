@@ -58,16 +58,22 @@ impl Case<'_> {
             remedies.push(vec![Setting::MaxLoad(load)]);
         }
         remedies.extend(singles(self.grown_caps()));
-        remedies.extend(looser_rules(&self.open_topology(), self.options.rules));
+        remedies.extend(looser_rules(&self.usable_topology(), self.options.rules));
         remedies.extend(singles(self.additions()));
         remedies
+    }
+
+    /// The topology whose available services can hold replicas. A closed one gets none in a bootstrap.
+    fn usable_topology(&self) -> Topology {
+        let open = self.open_topology();
+        if self.wish.is_bootstrap() { open.drained(&Vec::from_iter(open.closed())) } else { open }
     }
 
     /// The named caps in their proportions, if the rules have more replicas than the mapping.
     fn grown_caps(&self) -> Option<Setting> {
         let rules = self.options.rules;
         let old_replicas = self.mapping.width().try_into().ok()?;
-        let grown = self.open_topology().with_grown_caps(old_replicas, rules.replicas())?;
+        let grown = self.usable_topology().with_grown_caps(old_replicas, rules.replicas())?;
         if grown.can_keep(rules) { Setting::named_caps(&self.topology, &grown) } else { None }
     }
 
@@ -121,7 +127,7 @@ impl Case<'_> {
         let size = self.topology.services().len().max(FEW_SERVICES);
         let mut alternatives = Vec::new();
         for case in self.cases_for_additions() {
-            let topology = case.open_topology();
+            let topology = case.usable_topology();
             let rules = case.options.rules;
             // Under caps, each lacking replica can need a domain as large as the cluster.
             let lacking = Addition::total(&topology.additions(rules));

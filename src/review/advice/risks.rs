@@ -36,8 +36,7 @@ pub(super) fn of_advice(present: &Exposure, old: &Review, new: &Review) -> Vec<D
         // The losses are compared above. A run is no effect of the advice: the old result lacks
         // this warning if it is a check, which changes nothing. Nor is a lock. Less room is a side
         // effect, and no risk.
-        let is_no_risk =
-            matches!(warning.concern, Concern::Running | Concern::Lock | Concern::Room);
+        let is_no_risk = matches!(warning.concern, Concern::Running | Concern::Room);
         if warning.concern.is_loss() || is_no_risk {
             continue;
         }
@@ -86,10 +85,8 @@ fn while_services_are_down(old: &Review, new: &Review) -> Option<Drawback> {
 pub(super) fn of_remedy(refused: Rules, old_replicas: usize, new: &Review) -> Vec<Drawback> {
     let mut risks = Vec::new();
     for drawback in &new.drawbacks {
-        let is_of_input = matches!(
-            drawback.concern,
-            Concern::Lock | Concern::OddWeight | Concern::Location | Concern::Gone
-        );
+        let is_of_input =
+            matches!(drawback.concern, Concern::OddWeight | Concern::Location | Concern::Gone);
         let is_risk = drawback.is_warning && !is_of_input && drawback.concern != Concern::Room;
         if is_risk || drawback.concern.is_loss() {
             risks.push(drawback.clone().without_proposals());

@@ -104,9 +104,7 @@ impl Case<'_> {
     pub(super) fn refill(&self) -> Option<Drawback> {
         let drained = self.addresses(&self.options.drain);
         let can_get_replicas = |service: &Service| {
-            service.is_available()
-                && !service.is_put_locked()
-                && !drained.contains(service.address())
+            service.is_available() && !service.is_closed() && !drained.contains(service.address())
         };
         let mut names = self.wish.emptied().to_vec();
         names.retain(|name| {

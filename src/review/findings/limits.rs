@@ -1,11 +1,13 @@
-//! The maximum loads, holds and put locks that leave too little room: for a repair, or under the caps of the
-//! bare cluster.
+//! The maximum loads, holds and closed services that leave too little room: for a repair, or under the default
+//! caps.
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU32;
 
 use itertools::Itertools;
 
 use super::caps::preventable_loss;
 use crate::cluster::Topology;
-use crate::placement::RulesInForce;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
 
@@ -14,6 +16,7 @@ enum Limit {
     MaxLoads,
     Holds,
     PutLocks,
+    FullDisks,
 }
 
 impl Limit {
@@ -22,15 +25,7 @@ impl Limit {
             Self::MaxLoads => "the maximum loads",
             Self::Holds => "the holds",
             Self::PutLocks => "the put locks",
-        }
-    }
-
-    /// The setting that ends the limit. `max_load` is high enough.
-    const fn lifted(self, max_load: u64) -> Setting {
-        match self {
-            Self::MaxLoads => Setting::MaxLoad(max_load),
-            Self::Holds => Setting::NoHold,
-            Self::PutLocks => Setting::Unlock,
+            Self::FullDisks => "the nearly full disks",
         }
     }
 }
@@ -47,69 +42,118 @@ impl Review {
     }
 }
 
-/// The warning if the maximum loads allow only the replacement of replicas that are down, or a part of it.
-pub(super) fn no_room(review: &Review) -> Option<Drawback> {
-    let shortfall = review.plan.shortfall()?;
-    let max_load = shortfall.max_load?;
-    let bases = shortfall.without_room.iter().copied();
-    let warning =
-        Drawback::about_bases(Concern::NoRoom, bases, "can't be repaired under the maximum loads");
-    let text = "the maximum loads leave room only to replace the replicas that are down";
-    let warning = warning.unwrap_or_else(|| Drawback::new(Concern::NoRoom, text));
-    let effect = "is the smallest maximum that repairs all";
-    Some(warning.with_proposals([Proposal::new([Setting::MaxLoad(max_load)], effect)]))
-}
-
 impl Case<'_> {
-    /// The worst loss that harms bases only because limits loosen the caps. It names the fewest limits
-    /// whose end tightens them.
+    /// The warning if the plan only adds missing replicas, or a part of them.
+    pub(super) fn no_room(&self, review: &Review) -> Option<Drawback> {
+        let shortfall = review.plan.shortfall()?;
+        let bases = shortfall.without_room.iter().copied();
+        let swaps = self
+            .opening()
+            .map(|open| Proposal::new([open], "lets the full disks swap bases, which repairs all"));
+        let Some(proof) = &shortfall.unsatisfiable else {
+            let warning = Drawback::about_bases(
+                Concern::NoRoom,
+                bases,
+                "can't be repaired: closed services get no replicas",
+            )?;
+            let has_locks = self.topology.put_locked().next().is_some();
+            let unlock = has_locks.then(|| Proposal::new([Setting::Unlock], "repairs all"));
+            return Some(warning.with_proposals(swaps.into_iter().chain(unlock)));
+        };
+        let Some(max_load) = proof.max_load else {
+            let warning = Drawback::about_bases(Concern::NoRoom, bases, "can't get all replicas");
+            let text = "the plan only replaces the replicas that are down";
+            return Some(
+                warning
+                    .unwrap_or_else(|| Drawback::new(Concern::NoRoom, text))
+                    .because(proof.to_string()),
+            );
+        };
+
+        let warning = Drawback::about_bases(
+            Concern::NoRoom,
+            bases,
+            "can't be repaired under the maximum loads",
+        );
+        let text = "the maximum loads leave room only to replace the replicas that are down";
+        let warning = warning.unwrap_or_else(|| Drawback::new(Concern::NoRoom, text));
+        let raise =
+            Proposal::new([Setting::MaxLoad(max_load)], "is the smallest maximum that repairs all");
+        Some(warning.with_proposals(swaps.into_iter().chain([raise])))
+    }
+
+    /// The worst loss that harms bases only because limits force them above the default caps. It names the fewest
+    /// limits whose end gives the shares room under these caps.
     pub(super) fn limits_in_the_way(&self, review: &Review) -> Option<Drawback> {
-        let limits = self.limits();
+        let limited = review.rules();
+        let bare = limited.bare()?;
+        let (level, cap) = limited.priced_caps().find(|&(level, cap)| cap < limited.cap(level))?;
+        let (note, effect) = preventable_loss(review, bare)?;
+
+        // A check ignores holds.
+        let case = if self.wish.is_check() { self.with(&[Setting::NoHold])? } else { self.clone() };
+        let bases = self.mapping.num_bases();
+        let fits = |case: &Self, limits: &[Limit], max_load| {
+            let free = case.with(&case.lifting(limits, max_load));
+            free.is_some_and(|free| !free.in_force(self.options.rules).is_loosened())
+        };
+        // If the shares have room, only single bases lack it, and each limit may be the cause.
+        let all = case.limits();
+        let mut sets = all.iter().copied().powerset();
+        let limits = sets
+            .find(|limits| fits(&case, limits, bases as u64))
+            .filter(|limits| !limits.is_empty());
+        let is_enough = |raised: &Topology| {
+            let raised = Case { topology: raised.clone().into(), ..case.clone() };
+            limits.as_ref().is_some_and(|limits| fits(&raised, limits, 0))
+        };
+        let max_load = self.topology.smallest_max_load(bases, is_enough);
+
+        let limits = limits.unwrap_or(all);
         if limits.is_empty() {
             return None;
         }
-        // A check ignores holds.
-        let case = if self.wish.is_check() { self.with(&[Setting::NoHold])? } else { self.clone() };
-        let limited = case.in_force(self.options.rules);
-        let bases = self.mapping.num_bases();
-        limits.into_iter().powerset().skip(1).find_map(|limits| {
-            let free = case.without(&limits, bases as u64)?;
-            let level = free.tighter_level(limited)?;
-            let (note, effect) = preventable_loss(review, free.to_rules())?;
-
-            let is_enough = |raised: &Topology| {
-                let raised = Case { topology: raised.clone().into(), ..case.clone() };
-                raised.without(&limits, 0) == Some(free)
-            };
-            let max_load = self.topology.smallest_max_load(bases, is_enough);
-            let mut settings = Vec::from_iter(self.as_rebalance());
-            settings.extend(limits.iter().map(|limit| limit.lifted(max_load)));
-            let reason = format!(
-                "{} leave too little room for the default cap {level}={}",
-                limits.iter().map(|limit| limit.name()).join(" and "),
-                free.cap(level)
-            );
-            Some(note.because(reason).with_proposals([Proposal::new(settings, effect)]))
-        })
+        let settings =
+            self.as_rebalance().into_iter().chain(case.lifting(&limits, max_load)).collect_vec();
+        let names = limits.iter().map(|limit| limit.name()).join(" and ");
+        let reason = format!("{names} leave too little room for the default cap {level}={cap}");
+        Some(note.because(reason).with_proposals([Proposal::new(settings, effect)]))
     }
 
     fn limits(&self) -> Vec<Limit> {
-        let mut limits = Vec::new();
-        if self.topology.has_max_loads() {
-            limits.push(Limit::MaxLoads);
-        }
-        if !self.options.hold.is_empty() {
-            limits.push(Limit::Holds);
-        }
-        if self.topology.put_locked().next().is_some() {
-            limits.push(Limit::PutLocks);
-        }
-        limits
+        let topology = &self.topology;
+        let limits = [
+            (Limit::MaxLoads, topology.has_max_loads()),
+            (Limit::Holds, !self.options.hold.is_empty()),
+            (Limit::PutLocks, topology.put_locked().next().is_some()),
+            (
+                Limit::FullDisks,
+                topology.closed().any(|service| !topology.at(service).is_put_locked()),
+            ),
+        ];
+        limits.into_iter().filter(|(_, exists)| *exists).map(|(limit, _)| limit).collect()
     }
 
-    /// The rules in force without some limits.
-    fn without(&self, limits: &[Limit], max_load: u64) -> Option<RulesInForce> {
-        let settings: Vec<_> = limits.iter().map(|limit| limit.lifted(max_load)).collect();
-        Some(self.with(&settings)?.in_force(self.options.rules))
+    /// The settings that end some limits. `max_load` is high enough.
+    fn lifting(&self, limits: &[Limit], max_load: u64) -> Vec<Setting> {
+        let setting = |limit: &Limit| match limit {
+            Limit::MaxLoads => Some(Setting::MaxLoad(max_load)),
+            Limit::Holds => Some(Setting::NoHold),
+            Limit::PutLocks => Some(Setting::Unlock),
+            Limit::FullDisks => self.opening(),
+        };
+        limits.iter().filter_map(setting).collect()
+    }
+
+    /// Gives the closed disks their present loads as maximums. `None` if none of them has a base.
+    fn opening(&self) -> Option<Setting> {
+        let max_load = |(name, load): (&str, usize)| {
+            let disk = self.topology.at(self.topology.find(name)?);
+            let load = NonZeroU32::new(disk.limit(load as u64).try_into().ok()?)?;
+            (disk.is_closed() && !disk.is_put_locked()).then(|| (name.to_owned(), load))
+        };
+        let loads: BTreeMap<_, _> =
+            self.mapping.count_bases_by_service().filter_map(max_load).collect();
+        (!loads.is_empty()).then_some(Setting::Open(loads))
     }
 }

@@ -52,11 +52,10 @@ impl Case<'_> {
         }
         let others = [
             outages::waiting(blocked),
-            limits::no_room(review),
+            self.no_room(review),
             self.costly_caps(review),
             self.unfinished(review),
             loads::peak(self.mapping, review),
-            self.full_and_locked(review),
             weights::odd_weight(review),
             self.gone(),
         ];

@@ -8,11 +8,13 @@ use serde::Serialize;
 
 use super::decline::{Confined, Decline, State, ToleranceDrop, WorstLoss};
 use super::exposure::Exposure;
-use crate::check::{CheckOptions, CheckReport, Checker, Spread};
+use crate::check::{BreachKind, CheckOptions, CheckReport, Checker, Spread};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
 use crate::options::RebalanceOptions;
+use crate::placement::{Excess, RulesInForce};
 use crate::plan::{ApplyError, Plan};
+use crate::proof::Goal;
 
 /// The number of examples of each kind of breach in the checks.
 const EXAMPLES: usize = 3;
@@ -94,24 +96,33 @@ impl Plan {
         let exposure = Exposure::new(&after, &target);
         let result = State { mapping: &after, topology: &target, exposure: &exposure };
         let rules = mapping.rules_of_most_bases(options.rules);
-        Ok(Safety::new(before, result, &options.clone().rules(rules).with_drains_first(topology)))
+        Ok(Safety::new(
+            before,
+            result,
+            self,
+            &options.clone().rules(rules).with_drains_first(topology),
+        ))
     }
 }
 
 impl Safety {
-    pub(crate) fn new(before: State<'_>, after: State<'_>, options: &RebalanceOptions) -> Self {
-        let check =
-            CheckOptions::new(options.rules).tolerance(options.tolerance).examples(EXAMPLES);
-        let examine = |state: State<'_>| {
-            let checker = Checker::new(state.mapping, state.topology, &check, &options.hold);
-            (checker.spread(), checker.check())
-        };
-        let (spread_before, check_before) = examine(before);
+    pub(crate) fn new(
+        before: State<'_>,
+        after: State<'_>,
+        plan: &Plan,
+        options: &RebalanceOptions,
+    ) -> Self {
+        let is_complete = matches!(plan.goal(), Some(Goal::Rebalance(_))) && plan.is_minimal();
+        let has_least_excess = is_complete && plan.rules().is_some_and(RulesInForce::has_prices);
+        let (spread_after, check_after) = after.examine(options, has_least_excess, true);
 
         // An unchanged state needs no further passes over the table.
         let is_same = before.mapping == after.mapping && before.topology == after.topology;
-        let (spread_after, check_after) =
-            if is_same { (spread_before.clone(), check_before.clone()) } else { examine(after) };
+        let (spread_before, check_before) = if is_same {
+            (spread_after.clone(), check_after.clone())
+        } else {
+            before.examine(options, has_least_excess && plan.is_empty(), plan.is_empty())
+        };
         let Decline { losses, confined, grown } = Decline::new(before.exposure, after);
         Self {
             losses,
@@ -138,6 +149,51 @@ impl Safety {
             confined: self.confined.clone(),
             grown: self.grown.clone(),
         }
+    }
+}
+
+impl State<'_> {
+    /// Checks the state. With closed services, the shares can't show which excess and which loads are within
+    /// reach. A rebalance then decides, but on the loads only if they are the `result`.
+    fn examine(
+        self,
+        options: &RebalanceOptions,
+        has_least_excess: bool,
+        is_result: bool,
+    ) -> (Spread, CheckReport) {
+        let Self { mapping, topology, .. } = self;
+        let check =
+            CheckOptions::new(options.rules).tolerance(options.tolerance).examples(EXAMPLES);
+        let mut checker = Checker::new(mapping, topology, &check, &options.hold);
+        if has_least_excess {
+            checker = checker.with_least_excess();
+        }
+        let spread = checker.spread();
+        if !topology.has_closed() || !options.hold.is_empty() {
+            return (spread, checker.check());
+        }
+
+        let report = checker.clone().check();
+        let is_uneven = is_result && report.breaches() == 0 && !report.is_clean();
+        let is_crowded = report.count(BreachKind::Crowded) > 0 && !has_least_excess;
+        if !is_uneven && !is_crowded {
+            return (spread, report);
+        }
+        let unlimited = RebalanceOptions::new(options.rules).tolerance(options.tolerance);
+        let Ok(plan) = mapping.rebalance(topology, &unlimited) else {
+            return (spread, report);
+        };
+        if let Some(rules) = plan.rules().filter(|rules| rules.has_prices())
+            && let Ok(after) = mapping.apply(&plan)
+            && Excess::new(&after, topology, rules).total
+                >= Excess::new(mapping, topology, rules).total
+        {
+            checker = checker.with_least_excess();
+        }
+        if plan.is_empty() {
+            checker = checker.with_loads_of(&report);
+        }
+        (checker.spread(), checker.check())
     }
 }
 

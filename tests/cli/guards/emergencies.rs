@@ -427,7 +427,7 @@ fn bases_that_get_no_quorum_keep_their_last_replica() {
         report.starts_with("PARTLY: no change is possible: 16 bases have no quorum"),
         "{report}"
     );
-    assert!(report.contains("16 bases can't be changed, since too few replicas"), "{report}");
+    assert!(report.contains("16 bases can't be repaired: closed services"), "{report}");
 
     // One base has its last replica on a locked service, so it can get another one on the first
     // site. Loads are uneven by one, so each plan would move the last replica of another base.
@@ -437,7 +437,7 @@ fn bases_that_get_no_quorum_keep_their_last_replica() {
     let (folder, _) = cluster_files(&services, &mapping);
     let report = answer(meta0(&rebalance).current_dir(&folder), 0);
     assert!(
-        report.starts_with("PARTLY: ") && report.contains("1 move of 1 base in 1 wave"),
+        report.starts_with("PARTLY: ") && report.contains("1 move of 1 base, 1 removal"),
         "{report}"
     );
 }

@@ -201,7 +201,7 @@ fn a_service_takes_no_new_bases() {
     };
     fs::write(folder.path().join("s.json"), services(0)).unwrap();
     let after = planned(&folder, "rebalance --digits 1", 1);
-    assert_eq!(after.managed_bases("a:1").count(), 12, "it keeps what it has");
+    assert_eq!(after.managed_bases("a:1").count(), 9, "it gives three of its bases away");
     let after = planned(&folder, "rebalance --digits 1 --drain a:1", 1);
     assert_eq!(after.managed_bases("a:1").count(), 0);
 }

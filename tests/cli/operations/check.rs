@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use serde_json::{Value, json};
 
-use crate::notation::{filled, mapping, short_json};
+use crate::notation::{mapping, short_json};
 use crate::program::{answer, circle, cluster_files, folder_with, list, meta0};
 
 /// Checks a mapping of one digit that two services of four, or of five, hold.
@@ -99,42 +99,18 @@ fn the_hint_for_a_hold_keeps_a_stored_hold_that_does_no_harm() {
 }
 
 #[test]
-fn the_hints_for_put_locks_end_a_hold_on_the_same_service() {
-    let locked = "a:1=r.a.d!locked b:1=r.b.d!locked c:1=r.c.d d:1=r.d.d";
-    for services in [locked, &locked.replace("b.d!locked", "b.d")] {
-        let (folder, files) = cluster_files(services, &filled(1, &["a:1", "b:1"], ""));
-        let run = |arguments: &str| answer(meta0(arguments).current_dir(&folder), 0);
-        run("rules --replicas 2 --hold a --hold d:1 -o rules.json");
-        let rebalance = format!("rebalance {files} --all --replicas 2");
-        let typed = run(&format!("{rebalance} --hold a"));
-        assert!(typed.contains("of a:1: leave out --hold a; then run `openio"), "{typed}");
-        let both = run(&format!("{rebalance} --rules rules.json --hold a:1"));
-        assert!(both.contains("leave out --hold a:1; `meta0 rules"), "{both}");
-
-        let report = run(&format!("{rebalance} --rules rules.json"));
-        assert!(!report.contains("relieves them"), "{report}");
-        let hint = report.lines().find(|line| line.contains("a hold also keeps")).unwrap();
-        let commands: Vec<_> = hint.split('`').skip(1).step_by(2).collect();
-        let remove = "meta0 rules --rules rules.json --remove a -o rules.json";
-        assert_eq!(commands, [remove, "openio cluster unlock meta1 a:1"]);
-        assert_eq!(report.contains("unlock meta1 b:1`"), services == locked, "{report}");
-    }
-}
-
-#[test]
 fn a_lock_on_an_overloaded_service_reaches_a_monitor_that_watches_loads() {
     let services = "a:1=a.d!locked b:1=b.d!locked c:1=c.d!locked d:1=d.d";
     let (folder, files) = cluster_files(services, &circle(1, "a b c", 2));
     let run = |command: &str, status| {
         answer(meta0(&format!("{command} {files} --replicas 2")).current_dir(&folder), status)
     };
-    assert!(run("check", 0).starts_with("OK, BUT put locks prevent 8 moves"));
-    assert!(run("check --format nagios", 1).starts_with("META0 WARNING - put locks"));
+    assert!(run("check", 1).starts_with("NOT OK: loads are uneven"));
+    assert!(run("check --format nagios", 1).starts_with("META0 WARNING - "));
     run("check --format nagios --fail-on rules", 0);
     assert!(run("check --format prometheus", 0).contains("\nmeta0_ok 0\n"));
     assert!(run("check --format prometheus --fail-on rules", 0).contains("\nmeta0_ok 1\n"));
-    run("rebalance --strict", 1);
-    run("rebalance --strict --drain a:1 --add e.d --add f.d", 0);
+    assert!(run("rebalance --strict", 0).contains("8 moves"));
 }
 
 #[test]

@@ -170,7 +170,7 @@ fn a_service_that_nobody_knows_is_refused() {
 #[test]
 fn rules_that_cant_be_met_write_nothing() {
     let folder = tempfile::tempdir().unwrap();
-    let arguments = format!("rebalance {DAMAGED} {MAPPING} --replicas 9 -o new.json --plan p.json");
+    let arguments = format!("rebalance {DAMAGED} {MAPPING} --min-dist 4 -o new.json --plan p.json");
     let text = complaint(meta0(&arguments).current_dir(&folder), 1);
     assert!(text.starts_with("error: the rules can't be satisfied"), "{text}");
     assert_eq!(names_in(folder.path()), [""; 0]);

@@ -49,7 +49,7 @@ fn the_json_of_a_plan_key_by_key() {
         let [site, rack, host, volume] = domains;
         format!(
             "{{\"breaches\":{{\"dead\":0,\"without_quorum\":0,\"missing\":0,\"short\":0,\"excess\":0,\"duplicate\":0,\"unknown\":0,\
-             \"unavailable\":0,\"too_close\":0,\"degradation\":0,\"crowded\":0,\"below_floor\":0}},\"examples\":{{}},\
+             \"unavailable\":0,\"too_close\":0,\"degradation\":0,\"crowded\":0}},\"examples\":{{}},\
              \"unsatisfiable\":null,\"outside_band\":0,\"domains_outside_band\":0,\
              \"tolerated\":{{\"site\":0,\"rack\":0,\"host\":0,\"volume\":0}},\"services\":[{}],\
              \"domains\":{{\"site\":[{site}],\"rack\":[{rack}],\"host\":[{host}],\
@@ -294,7 +294,7 @@ fn held_services_keep_what_they_have() {
         assert_eq!(before[addr]["load"], after[addr]["load"], "{addr}");
     }
     let text = answer(meta0(&arguments).arg("--all"), 0);
-    assert!(text.contains(" 3 held or put-locked services (10.0.2.2:6111, "), "{text}");
+    assert!(text.contains(" 3 held services (10.0.2.2:6111, "), "{text}");
     let both = format!("{DAMAGED} --hold par1.r01 --drain 10.0.1.1:6111");
     let text = complaint(&mut meta0(&both), 2);
     assert!(text.contains("10.0.1.1:6111 can't be both held and drained"), "{text}");

@@ -171,18 +171,14 @@ fn a_growth_that_gains_nothing_gets_the_note_where_to_buy() {
 
 #[test]
 fn the_place_that_fills_up_first_has_the_figure_of_the_same_loads() {
-    let list = |lock: bool, growth: &str| {
-        format!(
-            "address,site,host,tb,put_locked\na:1,x,a,8,false\nb:1,y,b,4,false\n\
-             c:1,z,c,1,{lock}\nd:1,z,d,1,false\n{growth}"
-        )
+    let list = |growth: &str| {
+        format!("address,site,host,tb\na:1,x,a,8\nb:1,y,b,4\nc:1,z,c,1\nd:1,z,d,1\n{growth}")
     };
-    let cluster =
-        Cluster::new(&list(false, ""), "--level cluster --at-most site=1 --weight-from tb");
-    fs::write(cluster.folder.path().join("s"), list(true, "e:1,z,e,4,false\n")).unwrap();
+    let cluster = Cluster::new(&list(""), "--level cluster --at-most site=1 --weight-from tb");
+    fs::write(cluster.folder.path().join("s"), list("e:1,z,e,4\n")).unwrap();
 
-    // The locked disk is full at 6 TB, and site y only at 12 TB.
-    let report = cluster.text("rebalance", 0);
+    // The held disk is full at 6 TB, and site y only at 12 TB.
+    let report = cluster.text("rebalance --hold c:1", 0);
     assert!(report.contains("; 67% of the disk space can't be used\n"), "{report}");
     let note = "with fair loads, site y fills up first, so 33% ";
     assert!(report.contains(note), "{report}");

@@ -44,7 +44,7 @@ fn the_json_of_a_small_check() {
             r#""replicas":2,"min_dist":2,"level":"cluster","degradation":0,"#,
             r#""at_most":{"site":2,"rack":1,"host":1},"stated_caps":[],"bases":16,"#,
             r#""before":{"breaches":{"dead":0,"without_quorum":0,"missing":14,"short":0,"excess":1,"duplicate":0,"unknown":1,"#,
-            r#""unavailable":0,"too_close":1,"degradation":0,"crowded":1,"below_floor":0},"examples":{"#,
+            r#""unavailable":0,"too_close":1,"degradation":0,"crowded":1},"examples":{"#,
             r#""missing":[{"base":"2000","kind":"missing","services":[]},"#,
             r#"{"base":"3000","kind":"missing","services":[]},"#,
             r#"{"base":"4000","kind":"missing","services":[]}],"#,
@@ -206,7 +206,7 @@ fn the_json_of_a_damaged_mapping() {
         state["breaches"],
         json!({
             "dead": 0, "without_quorum": 2, "missing": 4, "short": 5, "excess": 0, "duplicate": 0, "unknown": 128,
-            "unavailable": 60, "too_close": 124, "degradation": 0, "crowded": 188, "below_floor": 0,
+            "unavailable": 60, "too_close": 124, "degradation": 0, "crowded": 188,
         })
     );
     assert_eq!(

@@ -280,8 +280,9 @@ fn a_nearly_full_disk_gets_bases_only_up_to_a_maximum_that_names_it() {
     assert_eq!(load("--max-load 200").0, spared);
     assert!(load("--max-load h1=200").0 > spared);
 
-    let refusal = office.complaint(&format!("rebalance {LIVE} --replicas 8"), 1);
-    assert!(refusal.contains("has 4% free"), "{refusal}");
+    let partly = office.answer(&format!("rebalance {LIVE} --replicas 8 -o after"), 0);
+    assert!(partly.starts_with("PARTLY") && partly.contains("has 4% free"), "{partly}");
+    assert_eq!(office.load("after", 1), spared);
 
     with_space(5.0);
     assert!(load("").0 > spared);

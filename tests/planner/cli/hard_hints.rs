@@ -82,11 +82,22 @@ fn a_report_lacks_the_hints_that_would_fail() {
     for (command, wrong_hint) in [
         ("rebalance --add x.r.h3.v", "--plan"),
         ("decommission a --base 1", "rebalance --drain"),
-        ("decommission a --down y --down f", "restores"),
         ("rebalance --level site --drain a --drain c --drain e --weight a=9", "times the load"),
     ] {
         let printed = text(folder.path(), &format!("{command} {input}"));
         assert!(!printed.starts_with("error"), "{printed}");
         assert!(!printed.contains(wrong_hint), "{printed}");
     }
+}
+
+/// Only two services can get replicas, so the drain has to wait.
+#[test]
+fn a_hint_restores_quorums_although_the_drain_does_not_fit() {
+    let (folder, input) = cluster_files(SITES, &filled(1, &["a", "c", "d"], "0: a c e"));
+    let input = format!("{input} --down y --down f");
+    let printed = text(folder.path(), &format!("decommission a {input}"));
+    assert!(printed.contains("`meta0 rebalance --drain a` restores their quorum"), "{printed}");
+
+    let repair = report(folder.path(), &format!("rebalance --drain a {input}"));
+    assert_eq!(repair["moves"], 31, "{repair}");
 }

@@ -166,13 +166,6 @@ impl Instance {
         Caps::new(&self.topology, self.mapping.digits(), self.rules)
     }
 
-    /// What a rebalance keeps if it holds these services and the put-locked ones.
-    pub(crate) fn kept(&self, held: &[&str]) -> Kept {
-        let locked = self.topology.services().iter().filter(|service| service.is_put_locked());
-        let held = locked.map(meta0::Service::address).chain(held.iter().copied());
-        Kept::held(&self.mapping, &self.topology, (self.rules, self.tolerance), held)
-    }
-
     pub(crate) fn caps_keeping(&self, kept: &Kept) -> Caps<'_> {
         Caps::keeping(&self.topology, self.mapping.digits(), self.rules, [], kept)
     }

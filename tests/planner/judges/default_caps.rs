@@ -14,17 +14,14 @@ const LEVELS: [Level; 3] = [Level::Site, Level::Rack, Level::Host];
 /// The number of replicas that stay on each service which gets none, by address or unknown name.
 pub(crate) type Staying = BTreeMap<String, usize>;
 
-/// The loads of some names, and of the put-locked services.
+/// The loads of some names.
 pub(crate) fn held<'a>(
     mapping: &PrefixMapping,
     topology: &'a Topology,
     names: impl IntoIterator<Item = &'a str>,
 ) -> Staying {
     let mapping = mapping.resolve(topology);
-    let locked = domains::available(topology.services())
-        .into_iter()
-        .filter(|service| service.is_put_locked());
-    let names = names.into_iter().chain(locked.map(Service::address));
+    let names = names.into_iter();
     names.map(|name| (name.to_owned(), mapping.managed_bases(name).count())).collect()
 }
 
@@ -41,12 +38,13 @@ pub(crate) fn in_force(
 /// The caps without limits: each service that may have a replica has room for every base.
 pub(crate) fn bare(topology: &Topology, bases: usize, rules: Rules, staying: &Staying) -> Rules {
     let unlimited = |(name, &load): (&String, &usize)| {
-        let is_listed = topology.find(name).is_some();
-        (name.clone(), if is_listed && load > 0 { bases } else { load })
+        let service = domains::find(topology, name);
+        let counts = service.is_some_and(|service| load > 0 || domains::is_closed(service));
+        (name.clone(), if counts { bases } else { load })
     };
+    let staying = staying.iter().map(unlimited).collect();
     let services = topology.services().iter().map(|service| service.clone().with_max_load(None));
-    let topology = notation::with_services(topology, services);
-    in_force(&topology, bases, rules, &staying.iter().map(unlimited).collect())
+    in_force(&notation::with_services(topology, services), bases, rules, &staying)
 }
 
 /// Whether the rules state the caps of all levels.

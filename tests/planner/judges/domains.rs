@@ -16,6 +16,11 @@ pub(crate) fn is_available(service: &Service) -> bool {
     service.is_up() && service.score() > 0
 }
 
+/// Whether a service gets no replicas, but may keep its own. No test gives a full disk the maximum of a rack.
+pub(crate) fn is_closed(service: &Service) -> bool {
+    service.is_put_locked() || (service.low_space().is_some() && service.max_load().is_none())
+}
+
 /// The services that may hold bases.
 pub(crate) fn available(services: &[Service]) -> Vec<&Service> {
     services.iter().filter(|service| is_available(service)).collect()
@@ -92,7 +97,7 @@ pub(super) fn degradation_cap(rules: Rules, level: Level) -> Option<usize> {
 }
 
 /// The caps that a topology sets for single domains, by the name of the domain.
-#[derive(Default)]
+#[derive(Default, Clone)]
 pub(super) struct NamedCaps<'a>(Vec<(&'a str, usize)>);
 
 impl<'a> NamedCaps<'a> {

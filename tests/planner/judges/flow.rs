@@ -23,13 +23,13 @@ pub(crate) struct Network {
 struct Arc {
     to: usize,
     room: u64,
-    cost: i64,
+    cost: i128,
 }
 
 /// The length of a path. Its cost counts first.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Length {
-    cost: i64,
+    cost: i128,
     arcs: u32,
 }
 
@@ -41,7 +41,14 @@ impl Network {
     }
 
     /// Adds an arc, and returns its number.
-    pub(crate) fn arc(&mut self, from: usize, to: usize, room: u64, cost: i64) -> usize {
+    pub(crate) fn arc(
+        &mut self,
+        from: usize,
+        to: usize,
+        room: u64,
+        cost: impl Into<i128>,
+    ) -> usize {
+        let cost = cost.into();
         let number = self.arcs.len();
         self.out[from].push(number);
         self.out[to].push(number + 1);
@@ -77,7 +84,7 @@ impl Network {
         }
     }
 
-    fn bellman_ford(&self, source: usize) -> Vec<i64> {
+    fn bellman_ford(&self, source: usize) -> Vec<i128> {
         let mut costs = vec![None; self.out.len()];
         costs[source] = Some(0);
         let mut queue = VecDeque::from([source]);
@@ -94,7 +101,7 @@ impl Network {
         costs.into_iter().map(Option::unwrap_or_default).collect()
     }
 
-    fn dijkstra(&self, source: usize, potentials: &[i64]) -> Vec<Option<Length>> {
+    fn dijkstra(&self, source: usize, potentials: &[i128]) -> Vec<Option<Length>> {
         let mut lengths: Vec<Option<Length>> = vec![None; self.out.len()];
         lengths[source] = Some(Length::default());
         let mut heap = BinaryHeap::from([Reverse((Length::default(), source))]);
@@ -137,7 +144,7 @@ impl Network {
 
 /// The arcs of the cheapest paths.
 struct Layers<'a> {
-    potentials: &'a [i64],
+    potentials: &'a [i128],
     lengths: &'a [Option<Length>],
     /// For each vertex, the first of its arcs that may still lead to the sink.
     next: Vec<usize>,
@@ -145,7 +152,7 @@ struct Layers<'a> {
 
 impl Layers<'_> {
     /// Whether an arc leads to the next layer, on a cheapest path.
-    fn connect(&self, from: usize, to: usize, cost: i64) -> bool {
+    fn connect(&self, from: usize, to: usize, cost: i128) -> bool {
         let Some(near) = self.lengths[from] else { return false };
         let Some(far) = self.lengths[to] else { return false };
         far.arcs == near.arcs + 1 && cost + self.potentials[from] == self.potentials[to]

@@ -65,7 +65,7 @@ impl Freedom<'_> {
             let volumes = self.add_domains(&mut network, base, &staying);
             for ((service, volume), &receiver) in self.open.iter().zip(volumes).zip(&receivers) {
                 let is_move = !row.contains(&service.address());
-                let arc = network.arc(volume, receiver, 1, is_move.into());
+                let arc = network.arc(volume, receiver, 1, is_move);
                 moves.extend(is_move.then_some(arc));
             }
         }

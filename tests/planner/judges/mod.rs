@@ -12,7 +12,7 @@
 //! | [`oracle`] | What is the best result of a plan? It solves a textbook [`flow`]. |
 //! | [`sites`] | How few copies between sites are enough? It solves a [`flow`] too. |
 //! | [`fullest`] | How low can the highest load be? It solves a [`flow`] too. |
-//! | [`excess`] | How few replicas have to exceed the bare caps? It solves a [`flow`] too. |
+//! | [`excess`] | How far does a mapping exceed the default caps? |
 //! | [`order`] | Does the worst danger end first, and do loads keep their limits on the way? |
 //! | [`exhaustive`] | Is the oracle right? It tries every mapping of a tiny cluster. |
 

@@ -28,7 +28,7 @@ fn an_equal_growth_with_a_hold_makes_no_loss_fatal() {
         let free = RebalanceOptions::new(cluster.rules());
         let mut variants = vec![
             (healthy.clone(), free.clone().hold(&host)),
-            (put_locked(healthy.clone(), &host), free.clone()),
+            (put_locked(healthy.clone(), &host), RebalanceOptions::default()),
         ];
         // An empty host that is down counts as absent.
         if mapping.managed_bases(&host[0]).count() > 0 {
@@ -87,27 +87,11 @@ fn a_check_ignores_a_hold_and_names_it() {
 }
 
 #[test]
-fn a_lock_that_keeps_services_too_full_is_a_warning() {
+fn a_growth_relieves_locked_services_without_a_question() {
     let mut setup = doubled();
-    let full = ["h0d0", "h1d0", "h2d0"].map(String::from);
-    setup.topology = put_locked(setup.topology, &full);
-    for wish in [Wish::check(), Wish::rebalance()] {
-        let review = setup.review(&wish).unwrap();
-        assert_eq!(review.verdict, Verdict::OkBut);
-        assert_eq!(review.find(Concern::Lock).unwrap().names, full);
-        let (settings, moves) = advised(&review, Concern::Lock);
-        assert!(settings.contains(&Setting::Unlock));
-        assert_eq!(moves, 384);
-    }
-}
-
-#[test]
-fn a_lock_is_only_a_note_for_a_plan_with_moves() {
-    let mut setup = doubled();
-    setup.topology = put_locked(setup.topology, &["h0d0".to_owned()]);
-    let review = setup.review(&Wish::rebalance()).unwrap();
-    assert_eq!(review.approved_plan().unwrap().moves(), 256);
-    assert_eq!(advised(&review, Concern::Lock).1, 384);
+    setup.topology = put_locked(setup.topology, &["h0d0", "h1d0", "h2d0"].map(String::from));
+    assert!(!setup.review(&Wish::check()).unwrap().safety.check_after.is_clean());
+    assert_eq!(setup.review(&Wish::rebalance()).unwrap().approved_plan().unwrap().moves(), 384);
 }
 
 #[test]

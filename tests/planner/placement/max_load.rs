@@ -200,9 +200,9 @@ fn with_spread_a_decommission_names_the_smallest_maximum_although_higher_ones_fa
     let options = decommissioning(rules).bases(mapping.digits().bases().take(6));
     let plan = |floor| mapping.decommission(&raised(&topology, floor), ["a", "gone"], &options);
 
-    let Err(DecommissionError::Unsatisfiable(error)) = plan(7) else { panic!("{:?}", plan(7)) };
-    assert_eq!(error.max_load, Some(10));
-    assert_eq!((7..=13).filter(|&floor| plan(floor).is_ok()).collect_vec(), [10, 13]);
+    assert_eq!(plan(7).unwrap().shortfall().unwrap().max_load, Some(10));
+    let is_complete = |floor: &u64| plan(*floor).is_ok_and(|plan| !judge::lacks_room(&plan));
+    assert_eq!((7..=13).filter(is_complete).collect_vec(), [10, 13]);
 }
 
 /// Seven bases are missing, and only `c` may receive replicas. Up to a maximum of 7, the only site has

@@ -3,6 +3,7 @@
 mod bare_caps;
 mod full_disks;
 mod max_load;
+mod prices;
 mod put_locked;
 mod remedy;
 mod repairs;

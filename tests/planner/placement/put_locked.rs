@@ -9,7 +9,6 @@ use meta0::{BootstrapOptions, CheckOptions, PrefixMapping, Service, Topology};
 use super::STRATEGIES;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge;
 use crate::notation::{digits, filled, mapping, rebalancing, rules, show, topology};
 
 /// The addresses of the put-locked services, without the `excluded` ones.
@@ -19,26 +18,23 @@ fn locked_except<'a>(topology: &'a Topology, excluded: &[&str]) -> Vec<&'a str> 
 }
 
 #[test]
-fn a_rebalance_holds_locked_services_unless_they_are_drained_by_name() {
-    let mut with_holds = 0;
-    for_all(2_000, satisfiable(Size::SMALL), |unlocked, seed| {
-        let instance = unlocked.clone().with_put_locked();
+fn a_rebalance_gives_locked_services_nothing() {
+    let mut relieved = 0;
+    for_all(4_000, satisfiable(Size::SMALL), |unlocked, seed| {
+        let instance = unlocked.with_put_locked();
         let Instance { topology, mapping, rules, tolerance, .. } = &instance;
-        let drained = instance.other_services();
-        let options = rebalancing(*rules).tolerance(*tolerance).drain(&drained);
+        let options = rebalancing(*rules).tolerance(*tolerance).drain(instance.other_services());
         let options = if seed % 4 == 0 { options.max_moves(5) } else { options };
+        let Ok(plan) = mapping.rebalance(topology, &options) else { return };
 
-        let held = locked_except(topology, &drained);
-        let plan = mapping.rebalance(topology, &options);
-        let held_by_name = mapping.rebalance(&unlocked.topology, &options.hold(&held));
-        assert_eq!(plan, held_by_name);
-
-        let Ok(plan) = plan else { return };
-        assert!(plan.held().eq(held.iter().copied()) || judge::lacks_room(&plan));
+        let locked = locked_except(topology, &[]);
+        assert!(plan.changes().filter_map(|change| change.to).all(|name| !locked.contains(&name)));
         plan.verify(mapping, topology).unwrap();
-        with_holds += u32::from(!held.is_empty());
+        relieved += u32::from(
+            plan.changes().filter_map(|change| change.from).any(|name| locked.contains(&name)),
+        );
     });
-    figures::coverage("with holds", with_holds);
+    figures::coverage("relieved", relieved);
 }
 
 #[test]
@@ -56,13 +52,9 @@ fn a_decommission_gives_locked_services_nothing() {
             let plan = mapping.decommission(topology, &names, &options);
             let holding = options.hold(locked_except(topology, &[]));
             let held_by_name = mapping.decommission(&unlocked.topology, &names, &holding);
-            let Ok(plan) = plan else {
-                assert_eq!(plan, held_by_name);
-                continue;
-            };
-            let held_by_name = held_by_name.unwrap();
-            assert!(plan.changes().eq(held_by_name.changes()));
-            held_by_name.verify(mapping, &unlocked.topology).unwrap();
+            assert!(strategy != STRATEGIES[0] || plan.is_ok() == held_by_name.is_ok());
+            let Ok(plan) = plan else { continue };
+            plan.verify(mapping, &unlocked.topology).unwrap();
 
             let after = mapping.apply(&plan).unwrap();
             for name in locked_except(topology, &names) {
@@ -93,14 +85,13 @@ fn a_check_accepts_replicas_on_locked_services() {
     assert!(filled(1, &["a", "b", "c"], "").check(&topology, &options).is_clean());
 }
 
-/// `c` keeps 16 of the 48 replicas, and the others share the rest.
 #[test]
-fn loads_are_balanced_around_locked_services() {
+fn a_growth_relieves_a_locked_service() {
     let topology = topology("a=h1.v b=h2.v c=h3.v!locked d=h4.v");
     let before = filled(1, &["a", "b", "c"], "");
     let plan = before.rebalance(&topology, &rebalancing(rules(3, 2))).unwrap();
     let after = before.apply(&plan).unwrap();
-    assert!(after.count_bases_by_service().eq([("a", 11), ("b", 11), ("c", 16), ("d", 10)]));
+    assert!(after.count_bases_by_service().eq([("a", 12), ("b", 12), ("c", 12), ("d", 12)]));
 }
 
 #[test]
@@ -115,6 +106,6 @@ fn a_plan_from_before_the_lock_is_not_verified() {
     assert_eq!(refused, VerifyError::NotHeld { service: "c".to_owned() });
     assert_eq!(
         refused.to_string(),
-        "service c is put-locked, but not held by the plan: make a new plan"
+        "service c is put-locked, but open in the plan: make a new plan"
     );
 }

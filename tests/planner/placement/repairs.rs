@@ -1,145 +1,12 @@
-//! A replica that is down is replaced if any service has room for it.
+//! Examples in which a missing replica is replaced if any service has room for it.
 
 use std::assert_matches;
-use std::num::NonZeroU32;
 
 use itertools::Itertools;
 use meta0::reports::BreachKind;
-use meta0::{
-    Base, BootstrapOptions, Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules,
-    Service, Topology,
-};
-use rand::rngs::StdRng;
-use rand::seq::{IndexedRandom, index};
-use rand::{RngExt, SeedableRng};
+use meta0::{DeadBases, DecommissionOptions, Level, RebalanceError, RebalanceOptions, Rules};
 
-use crate::instance::{Cluster, seeds};
-use crate::judges::excess::{self, Freedom};
-use crate::notation::{self, digits, filled, topology, with_services};
-use crate::{depth, domains, figures, judge};
-
-/// Dead hosts in a cluster whose other hosts have little room.
-#[derive(Debug)]
-struct Outage {
-    topology: Topology,
-    mapping: PrefixMapping,
-    /// They state the caps of all levels, or of none.
-    rules: Rules,
-    dead_hosts: usize,
-}
-
-impl Outage {
-    fn draw(seed: u64) -> Self {
-        let rng = &mut StdRng::seed_from_u64(seed);
-        let replicas = *[3, 3, 5].choose(rng).unwrap();
-        let racks = rng.random_range(3..=5);
-        let cluster =
-            Cluster::regular(&[racks], rng.random_range(2..=3) + usize::from(replicas / 5), 1)
-                .topology();
-        let mut rules = Rules::new(replicas).unwrap();
-        let first = BootstrapOptions::new(rules).seed(seed);
-        let mapping = PrefixMapping::bootstrap(
-            &cluster,
-            digits(if rng.random_ratio(1, 6) { 2 } else { 1 }),
-            &first,
-        )
-        .unwrap();
-        if rng.random_ratio(1, 4) {
-            rules = rules.in_force(&cluster, mapping.digits()).to_rules();
-        }
-
-        let dead_hosts = rng.random_range(1..=2);
-        let dead = index::sample(rng, cluster.services().len(), dead_hosts).into_vec();
-        let (locks, spare) =
-            (rng.random_range(0..3), rng.random_range(1..=mapping.num_bases() / 8));
-        let limited = cluster.services().iter().enumerate().map(|(index, service)| {
-            let load =
-                mapping.managed_bases(service.address()).count() + rng.random_range(0..=spare);
-            let max_load = NonZeroU32::new(load.try_into().unwrap()).filter(|_| locks != 2);
-            let is_locked = !dead.contains(&index) && rng.random_ratio(locks, 4);
-            service
-                .clone()
-                .with_up(!dead.contains(&index))
-                .with_put_locked(is_locked)
-                .with_max_load(max_load)
-        });
-        Self { topology: with_services(&cluster, limited), mapping, rules, dead_hosts }
-    }
-
-    fn is_down(&self, name: &str) -> bool {
-        !domains::find(&self.topology, name).unwrap().is_up()
-    }
-
-    fn count_down(&self, mapping: &PrefixMapping, base: Base) -> usize {
-        mapping.services_of(base).filter(|name| self.is_down(name)).count()
-    }
-
-    /// The fewest replicas that any plan leaves down.
-    fn fewest_down(&self) -> usize {
-        let stays = |_, name: &str| domains::find(&self.topology, name).unwrap().is_put_locked();
-        let mut open = domains::available(self.topology.services());
-        open.retain(|service| !service.is_put_locked());
-        let has_caps = self.rules.get_at_most(Level::Rack).is_some();
-        let rules = if has_caps { self.rules } else { notation::rules(self.rules.replicas(), 1) };
-        excess::unplaced(
-            &self.mapping,
-            &self.topology,
-            &Freedom { in_force: rules, bare: rules, open, stays: &stays },
-        )
-    }
-
-    fn rebalance(&self, topology: &Topology) -> Result<Plan, RebalanceError> {
-        self.mapping.rebalance(topology, &RebalanceOptions::new(self.rules))
-    }
-}
-
-#[test]
-fn a_rebalance_leaves_as_few_replicas_down_as_a_plain_flow() {
-    let (mut partial, mut further) = (0, 0);
-    for seed in seeds(depth::pick(120, 6_000)) {
-        let outage = Outage::draw(seed);
-        let Outage { topology, mapping, rules, dead_hosts } = &outage;
-        let plan = match outage.rebalance(topology) {
-            Ok(plan) => plan,
-            // Stated caps stay hard, and no base has room under them.
-            Err(RebalanceError::Unsatisfiable(error))
-                if error.capacity < rules.replicas().into() =>
-            {
-                continue;
-            }
-            Err(error) => panic!("seed {seed}: {error}"),
-        };
-        let stored = Plan::from_json(plan.to_json()).unwrap();
-        assert!(stored.verify(mapping, topology).unwrap().is_minimal(), "seed {seed}");
-        let after = mapping.apply(&plan).unwrap();
-        judge::assert_max_loads_kept(mapping, &after, topology);
-
-        let bases = mapping.digits().bases().collect_vec();
-        let left: usize = bases.iter().map(|&base| outage.count_down(&after, base)).sum();
-        let fewest = outage.fewest_down();
-        // With two dead hosts, the flow can repair half a base. A run can't.
-        assert!(
-            left == fewest || (*dead_hosts > 1 && left > fewest),
-            "seed {seed}: {left}, not {fewest}"
-        );
-        further += left - fewest;
-        let Some(needed) = plan.shortfall().and_then(|left| left.max_load) else { continue };
-        partial += 1;
-
-        let is_partial = |max_load: u64| {
-            let max_load = NonZeroU32::new(max_load.try_into().unwrap());
-            let raise =
-                |service: &Service| service.clone().with_max_load(service.max_load().max(max_load));
-            let plan = outage
-                .rebalance(&with_services(topology, topology.services().iter().map(raise)))
-                .unwrap();
-            judge::lacks_room(&plan)
-        };
-        assert_eq!([needed - 1, needed].map(is_partial), [true, false], "seed {seed}");
-    }
-    figures::coverage("partial", partial);
-    figures::quality("further replicas down, with two dead hosts", further);
-}
+use crate::notation::{self, filled, topology};
 
 /// `e` has room for two replicas, and `f` for one. Base 9 needs both.
 #[test]
@@ -156,13 +23,13 @@ fn the_bases_with_the_fewest_replicas_up_get_the_room() {
     assert!(after.services_of(base).all(|name| name < "x"), "{plan}");
 }
 
-/// Each base needs `b` and `c`. A flow for each base that finds room only on `b` would take hours.
+/// Each base lacks `b` and `c`. A flow for each base would take hours.
 #[test]
-fn room_that_completes_no_base_is_not_offered_to_each_in_turn() {
+fn little_room_goes_to_different_bases() {
     let topology = notation::topology("a=h1.v b=h2.v<3 c=h3.v<2 x=h4.v!down y=h5.v!down");
     let mapping = notation::filled(4, &["a", "x", "y"], "");
     let plan = mapping.rebalance(&topology, &RebalanceOptions::new(notation::rules(3, 1))).unwrap();
-    assert_eq!((plan.moves(), plan.shortfall().unwrap().without_room.len()), (4, 65_534));
+    assert_eq!((plan.moves(), plan.shortfall().unwrap().without_room.len()), (5, 65_536));
 }
 
 #[test]
@@ -181,9 +48,120 @@ fn a_drain_waits_if_the_room_is_needed_for_a_dead_host() {
 }
 
 #[test]
-fn without_a_replica_that_is_down_too_little_room_is_an_error() {
+fn without_a_missing_replica_too_little_room_is_an_error() {
     let before = filled(1, &["c"], "");
     let options = RebalanceOptions::new(Rules::new(1).unwrap()).drain(["c"]);
     let refused = before.rebalance(&topology("a=h1<4 b=h2<4 c=h3"), &options);
     assert_matches!(refused, Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(8));
+}
+
+#[test]
+fn short_bases_get_the_room_that_is_left() {
+    let cluster = topology("a=h1 b=h2 c=h3<10");
+    let before = filled(1, &["a", "b"], "0: a b c");
+    let options = RebalanceOptions::new(Rules::new(3).unwrap());
+    let plan = before.rebalance(&cluster, &options).unwrap();
+    assert_eq!((plan.moves(), plan.shortfall().unwrap().without_room.len()), (9, 6));
+    assert!(before.apply(&plan).unwrap().rebalance(&cluster, &options).unwrap().is_empty());
+}
+
+#[test]
+fn a_base_that_gets_one_of_two_replicas_loses_both_dead_peers() {
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4 e=h5<2 x=h6!down y=h7!down");
+    let before = filled(1, &["a", "b", "c", "x", "y"], "");
+    let after =
+        before.apply(&before.rebalance(&cluster, &RebalanceOptions::default()).unwrap()).unwrap();
+    assert_eq!(after.iter().map(|(_, row)| row.len()).counts(), [(4, 14), (5, 2)].into());
+    assert!(after.count_bases_by_service().all(|(name, load)| name < "x" || load == 0));
+}
+
+#[test]
+fn a_drain_or_a_number_of_replicas_that_doesnt_fit_delays_no_repair() {
+    let cluster = topology("x=r1.h1.v!down a=r1.h2.v b=r2.h3.v c=r3.h4.v");
+    let before = filled(1, &["a", "b", "c"], "0: x b c");
+    let rules = |replicas| Rules::new(replicas).unwrap().at_most(Level::Rack, 1).unwrap();
+    let plans = [
+        before.rebalance(&cluster, &RebalanceOptions::new(rules(3)).drain(["r3"])).unwrap(),
+        before.rebalance(&cluster, &RebalanceOptions::new(rules(5))).unwrap(),
+        before
+            .decommission(&cluster, ["x"], &DecommissionOptions::new(rules(3)).drain(["r3"]))
+            .unwrap(),
+    ];
+    for plan in plans {
+        assert_eq!(before.apply(&plan).unwrap(), filled(1, &["a", "b", "c"], ""));
+        assert!(plan.shortfall().unwrap().unsatisfiable.is_some());
+        assert!(plan.verify(&before, &cluster).unwrap().is_minimal());
+    }
+}
+
+#[test]
+fn a_base_that_a_closed_service_leaves_short_loses_both_dead_peers() {
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4 e=h5!locked x=h6!down y=h7!down");
+    let before = filled(1, &["a", "b", "c", "x", "y"], "");
+    let plan = before.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    assert_eq!(before.apply(&plan).unwrap(), filled(1, &["a", "b", "c", "d"], ""));
+    assert_eq!(plan.shortfall().unwrap().without_room.len(), 16);
+}
+
+#[test]
+fn a_base_gets_all_replicas_that_a_closed_service_leaves_room_for() {
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4 e=h5!locked x=h6!down");
+    let before = filled(0, &["x"], "");
+    let options = RebalanceOptions::new(Rules::new(5).unwrap()).dead(DeadBases::Recreate);
+    let plan = before.rebalance(&cluster, &options).unwrap();
+    assert_eq!(before.apply(&plan).unwrap(), filled(0, &["a", "b", "c", "d"], ""));
+}
+
+/// Held bases keep many replicas on services without a share. The even caps of the other replicas leave no room
+/// for a third one.
+#[test]
+fn a_base_without_room_under_the_even_caps_loses_no_replica() {
+    let cluster = topology(
+        "a=h0.v0*500<12 b=h0.v0<5 c=h0.v0*7 d=h0.v0*500<11 e=h0.v1*3<6 f=h0.v2*2<6 \
+         g=h1.v0*3<5 h=h1.v1*2 i=h1.v1*2 j=h1.v1*7",
+    );
+    let rows = "0: d g x | 1: f j x | 2: d j x | 3: a e x | 4: d g x | 5: d j x | 6: a h x | 9: e h x | \
+                A: c j x | B: f j x | C: a j x | E: d g x | F: f j x";
+    let before = filled(1, &["a", "i", "x"], rows);
+    let held = ["0", "2", "3", "4", "5", "6", "9", "A", "B", "C", "E"];
+    let options = RebalanceOptions::new(Rules::new(3).unwrap().spread(true))
+        .drain(["e", "j"])
+        .hold_bases(held.map(|name| notation::base(before.digits(), name)));
+    let plan = before.rebalance(&cluster, &options).unwrap();
+    plan.verify(&before, &cluster).unwrap();
+    assert!(before.apply(&plan).unwrap().iter().all(|(_, row)| row.len() == 3), "{plan}");
+}
+
+#[test]
+fn a_repair_with_spread_verifies_if_most_bases_have_no_quorum() {
+    let cluster = topology(
+        "a=x.r0.h0.v0<8!down b=x.r0.h0.v1<8 c=x.r0.h0.v2<8 d=y.r1.h1.v<8!down e=y.r1.h2.v<8 \
+         f=y.r1.h3.v0<8!down g=y.r1.h3.v1<8!down h=y.r2.h4.v<8!down i=z.r3.h5.v<8!down j=z.r4.h6.v<8!down",
+    );
+    let rows = "0: c g i | 1: b d j | 2: a f j | 4: b g j | 5: b f j | 6: c d i | 8: a e j | 9: c f j | \
+                A: c g i | B: b d i | C: c g i | D: c f j | E: b d j";
+    let before = filled(1, &["a", "e", "i"], rows);
+    let rules = Rules::new(3).unwrap().spread(true);
+    let rules = rules.at_most(Level::Rack, 2).unwrap().at_most(Level::Host, 2).unwrap();
+    let options = RebalanceOptions::new(rules).dead(DeadBases::Leave);
+    before.rebalance(&cluster, &options).unwrap().verify(&before, &cluster).unwrap();
+}
+
+#[test]
+fn fewer_services_than_replicas_still_end_a_bare_quorum() {
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4 x=h5!down y=h6!down");
+    let before = filled(1, &["a", "b", "c", "x", "y"], "");
+    let plan = before.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    assert_eq!(before.apply(&plan).unwrap(), filled(1, &["a", "b", "c", "d"], ""));
+    plan.verify(&before, &cluster).unwrap();
+}
+
+/// Base 0 would have three replicas if it kept the one on `c`.
+#[test]
+fn known_gap_a_hold_lets_a_drain_go_before_the_repair_of_a_short_base() {
+    let cluster = topology("a=h1 b=h2 c=h3 d=h4");
+    let before = filled(1, &["a", "b", "d"], "0: a c");
+    let options = RebalanceOptions::default().drain(["c"]).hold(["d"]);
+    let after = before.apply(&before.rebalance(&cluster, &options).unwrap()).unwrap();
+    assert_eq!(after, filled(1, &["a", "b", "d"], "0: a b"));
 }

@@ -5,17 +5,18 @@ mod invalid;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::num::NonZeroU32;
 
 use itertools::Itertools;
 use meta0::operations::Freed;
-use meta0::{Level, Plan, Strategy};
+use meta0::{Level, Plan, Service, Strategy};
 use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::{Map, Value, json};
 
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::notation::{digits, mapping, rebalancing, rules, topology};
+use crate::notation::{digits, filled, mapping, rebalancing, rules, topology};
 
 /// Rebalances, decommissions and diffs, their inverses, and all of these in smaller waves.
 fn plans_of_every_kind(instance: &Instance, seed: u64) -> Vec<Plan> {
@@ -141,10 +142,18 @@ impl<'de> Visitor<'de> for KeyCollector {
     }
 }
 
+/// A plan with a closed service, an opened one, and bases that stay short.
+fn repair_without_room() -> Plan {
+    let cluster = topology("a=h1.v b=h2.v c=h3.v!down d=h4.v!locked");
+    let full = Service::new("e", "h5.v".parse().unwrap()).with_free_space(1);
+    let cluster = cluster.with(full.with_max_load(NonZeroU32::new(4))).unwrap();
+    filled(1, &["a", "b", "c"], "").rebalance(&cluster, &rebalancing(rules(3, 1))).unwrap()
+}
+
 #[test]
 fn keys_are_written_in_a_fixed_order() {
-    let all_keys = "format command digits replicas min_dist level degradation at_most bare_caps floors \
-        spread tolerance weight max_load at_most_in drained held counts_held capped_shares held_bases \
+    let all_keys = "format command digits replicas min_dist level degradation at_most bare_caps prices \
+        spread tolerance weight max_load at_most_in closed closed_at opened short drained held counts_held capped_shares held_bases \
         leaving bases strategy domain_bands max_moves max_moves_per_base renamed starting_empty \
         digest digest_after moves removals lower_bound minimal certificate waves";
     let all_keys = all_keys.split_whitespace().collect_vec();
@@ -157,6 +166,7 @@ fn keys_are_written_in_a_fixed_order() {
         seen_keys.extend(keys);
     };
     assert_order(crate::ordinary::decommission_without_domain_bands());
+    assert_order(repair_without_room());
     for_all(
         200,
         satisfiable(Size::SMALL).mostly_default().with_rare(&[11, 23, 62]),

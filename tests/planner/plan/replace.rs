@@ -57,6 +57,10 @@ fn a_replacement_ends_valid_and_balanced_after_safe_waves() {
             return;
         };
 
+        if judge::lacks_room(&plan) {
+            return assert_eq!(Ok(plan), before.rebalance(&topology, &options.drain([&old])));
+        }
+
         let drained = topology.drained(&topology.select(&old));
         let after = before.apply(&plan).unwrap();
         judge::assert_valid_and_balanced(&after, &drained, instance.rules, instance.tolerance);

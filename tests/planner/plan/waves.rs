@@ -29,7 +29,12 @@ pub(crate) fn assert_waves_are_safe(instance: &Instance, plan: &Plan) {
     let standing = |row: &[&str]| Standing::of(row.iter().copied(), &caps);
     let before = mapping.resolve(topology);
     let mut rows = rows_of(&before);
-    let at_start: BTreeMap<_, _> = rows.iter().map(|(&base, row)| (base, standing(row))).collect();
+    let mut at_start: BTreeMap<_, _> =
+        rows.iter().map(|(&base, row)| (base, standing(row))).collect();
+    // A repair without enough room removes the dead peers that it can't replace.
+    for base in kept.short.keys() {
+        at_start.get_mut(base).unwrap().breaches.insert("short", 1);
+    }
 
     for wave in plan.waves() {
         let mut moved_bases = BTreeSet::new();

@@ -104,10 +104,12 @@ fn in_any_mapping_a_cost_is_one_move_exactly_if_a_single_move_is_allowed() {
         if !row.iter().all_unique() {
             return;
         }
-        let trial = Trial { instance: &instance, base, row, kept: instance.kept(&held), held };
+        let plan = plan.unwrap();
+        let kept = Kept::of(&plan, mapping, topology, *rules);
+        let trial = Trial { instance: &instance, base, row, kept, held };
         assert_lists_every_service(&explained, &trial);
         // A repair that lacks room has other bands than the judge.
-        if judge::lacks_room(&plan.unwrap()) {
+        if judge::lacks_room(&plan) {
             return;
         }
         for alternative in explained.alternatives {
@@ -134,7 +136,8 @@ fn assert_has_cost_of_trial(alternative: &Alternative, trial: &Trial<'_>) {
     let service = trial.instance.topology.service(alternative.service).unwrap();
     let to = &alternative.address;
     let single_move = trial.first_single_move(to);
-    let is_open = service.is_available() && !trial.is_held(to) && trial.unheld_places() > 0;
+    let receives = service.is_available() && !domains::is_closed(service) && !trial.is_held(to);
+    let is_open = receives && trial.unheld_places() > 0;
 
     let cost = alternative.cost.clone();
     if !is_open {
@@ -168,8 +171,7 @@ struct Trial<'a> {
 impl Trial<'_> {
     /// Whether a service keeps its replicas and gets no new ones, even if it is unavailable.
     fn is_held(&self, name: &str) -> bool {
-        let service = domains::find(&self.instance.topology, name);
-        self.held.contains(&name) || service.is_some_and(Service::is_put_locked)
+        self.held.contains(&name)
     }
 
     fn is_up(&self, name: &str) -> bool {

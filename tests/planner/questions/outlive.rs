@@ -7,9 +7,9 @@ use meta0::questions::Way;
 use meta0::{CheckOptions, Level, PrefixMapping, Topology};
 
 use crate::default_caps;
-use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{self, filled, rebalancing, rules, topology};
+use crate::{figures, judge};
 
 fn new_services(way: &Way) -> usize {
     way.additions().iter().map(|addition| addition.services).sum()
@@ -239,6 +239,20 @@ fn a_number_of_replicas_that_only_suits_the_loads_is_no_way() {
     assert_eq!(mapping.rebalance(&cluster, &with(4)).unwrap().moves(), 35);
 }
 
+/// The maximum load leaves the default cap of hosts no room, so the stated cap is cheaper.
+#[test]
+fn a_way_states_its_cap_if_a_default_cap_with_excess_needs_more_moves() {
+    let cluster = topology(
+        "a=s1.r0.h0.v0 b=s1.r0.h0.v1 c=s1.r0.h1.v d=s0.r0.h0.v e=s0.r0.h1.v<13 f=s0.r1.h0.v g=s0.r1.h1.v",
+    );
+    let mapping = filled(1, &["a", "b"], "");
+    let rules = notation::rules(6, 1).level(Level::Volume);
+    let ways = mapping.ways_to_outlive(&cluster, Level::Host, 1, &rebalancing(rules)).unwrap();
+
+    let stated = rebalancing(rules.at_most(Level::Host, 2).unwrap());
+    assert_eq!(moves(&ways[0]), mapping.rebalance(&cluster, &stated).unwrap().moves());
+}
+
 #[test]
 fn the_first_way_is_compared_with_other_numbers_of_replicas() {
     let mut tried = 0;
@@ -257,9 +271,8 @@ fn the_first_way_is_compared_with_other_numbers_of_replicas() {
             let Some(rules) = default_caps::tolerating(rules, Level::Host, losses) else {
                 continue;
             };
-            let Ok(plan) = mapping.rebalance(topology, &options.clone().rules(rules)) else {
-                continue;
-            };
+            let plan = mapping.rebalance(topology, &options.clone().rules(rules)).ok();
+            let Some(plan) = plan.filter(|plan| !judge::lacks_room(plan)) else { continue };
             let fewest = moves(first_way.expect("a way without new services"));
             // The requested number is always a candidate.
             assert!(extra_replicas > 0 || fewest <= plan.moves(), "{fewest}, and {}", plan.moves());

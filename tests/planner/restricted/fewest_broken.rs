@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 use meta0::{Base, PrefixMapping, Service};
 
-use super::holds::gives_way;
+use super::holds::only_repairs;
 use super::unrestricted;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Caps, Rule, Standing, crowded_by};
@@ -153,14 +153,16 @@ fn assert_plan_is_optimal(
     if bands::shares_keeping(remaining, mapping.digits(), *rules, &kept).is_none() {
         let restrictions = Restrictions { held, drained, held_bases: &[] };
         assert!(
-            plan.ok().is_none_or(|plan| gives_way(&plan, instance, restrictions, None)),
+            plan.ok().is_none_or(|plan| only_repairs(&plan, instance, restrictions, None)),
             "the rules can't be satisfied"
         );
         return;
     }
 
     let before = mapping.resolve(remaining);
-    let caps = Caps::keeping(remaining, mapping.digits(), *rules, [], &kept);
+    let stated =
+        bands::Kept::priced(true).of_rebalance(mapping, remaining, (*rules, *tolerance), held, &[]);
+    let caps = Caps::keeping(remaining, mapping.digits(), *rules, [], &stated);
     let search = Search { caps, held: held.iter().copied().collect() };
     let ratings = search.best_ratings(&before);
 
@@ -168,7 +170,7 @@ fn assert_plan_is_optimal(
     let waived = |base: Base| ratings[base.index()].waived.clone();
     let least = oracle::least_waiving(mapping, topology, *rules, *tolerance, restrictions, &waived);
     let least = least.unwrap();
-    if plan.as_ref().is_ok_and(|plan| gives_way(plan, instance, restrictions, Some(&least))) {
+    if plan.as_ref().is_ok_and(|plan| only_repairs(plan, instance, restrictions, Some(&least))) {
         return;
     }
     assert_eq!(plan.is_err(), least.overloads, "{restrictions:?}");

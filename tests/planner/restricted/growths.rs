@@ -91,14 +91,25 @@ fn a_bootstrap_is_balanced_despite_any_locks_and_holds() {
             let Ok(new) = PrefixMapping::bootstrap(at_first, mapping.digits(), &options) else {
                 continue;
             };
-            assert!(new.check(topology, &CheckOptions::new(*rules)).is_clean());
+            // An empty service loses its fraction of a base once it is closed.
+            let locked = topology.services().iter().filter(|service| service.is_put_locked());
+            let is_empty =
+                |service: &Service| new.managed_bases(service.address()).next().is_none();
+            if at_first != topology && locked.clone().any(is_empty) {
+                continue;
+            }
+            let check = new.check(topology, &CheckOptions::new(*rules));
+            assert!(check.is_clean());
             let free = rebalancing(*rules);
             let plan = new.rebalance(topology, &free).unwrap();
             assert!(plan.is_empty() && plan.shortfall().is_none());
 
-            let locked = topology.services().iter().filter(|service| service.is_put_locked());
             let holding = free.hold(locked.map(Service::address));
-            assert!(new.rebalance(&unlocked.topology, &holding).unwrap().is_empty());
+            // An empty service counts for the default caps if it is closed, but not if it is held.
+            let has_other_caps = check.above_bare_caps() > 0;
+            assert!(
+                has_other_caps || new.rebalance(&unlocked.topology, &holding).unwrap().is_empty()
+            );
             judged += 1;
         }
     });

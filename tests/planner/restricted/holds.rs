@@ -8,6 +8,7 @@ use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Rules}
 use super::{lettered, rebalanced, services_to_drain, unrestricted};
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::judge::{self, Standing};
+use crate::judges::excess;
 use crate::notation::{self, decommissioning, filled, mapping, rebalancing, rules, show, topology};
 use crate::oracle::{self, Least, Restrictions};
 use crate::{domains, figures};
@@ -27,7 +28,7 @@ pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restriction
     let plan = mapping.rebalance(topology, &options);
     let least = oracle::least(mapping, topology, *rules, *tolerance, restrictions);
     if let Ok(plan) = &plan
-        && gives_way(plan, instance, restrictions, least.as_ref())
+        && only_repairs(plan, instance, restrictions, least.as_ref())
     {
         return false;
     }
@@ -59,40 +60,44 @@ pub(crate) fn compare_with_oracle(instance: &Instance, restrictions: Restriction
     }
     assert!(!least.overloads, "{restrictions:?}");
     let remaining = domains::drained(topology, drained.iter().copied());
+    assert_eq!(excess::of_mapping(&after, topology, &least.bare), least.excess, "{restrictions:?}");
     let distance = judge::distance_keeping(&after, &remaining, *rules, *tolerance, &least.kept);
     assert_eq!(distance, least.distance, "the loads, by {restrictions:?}");
     assert_eq!(plan.moves() as u64, least.moves, "{restrictions:?}");
     true
 }
 
-/// Whether a plan exceeds the default caps or leaves work, because maximum loads leave too little room. Panics
-/// unless a replica is down then, and the oracle has found no room either.
+/// Whether a plan only adds missing replicas. Panics unless the oracle has found no room for the rest either.
 #[track_caller]
-pub(crate) fn gives_way(
+pub(crate) fn only_repairs(
     plan: &Plan,
     instance: &Instance,
     restrictions: Restrictions<'_>,
     least: Option<&Least>,
 ) -> bool {
-    let Instance { topology, mapping, rules, .. } = instance;
-    let remaining = domains::drained(topology, restrictions.drained.iter().copied());
-    let has_other_caps = |least: &Least| {
-        plan.rules().unwrap().to_rules()
-            != least.kept.in_force(&remaining, mapping.num_bases(), *rules)
-    };
-    if !judge::lacks_room(plan) && !least.is_some_and(has_other_caps) {
+    let Instance { topology, mapping, .. } = instance;
+    if !judge::lacks_room(plan) {
         return false;
     }
     assert!(
         least.is_none_or(|least| least.overloads || least.lacks_replacement),
         "{restrictions:?}"
     );
-    assert!(judge::has_down(mapping, topology, |name| !restrictions.held.contains(&name)));
 
     let before = mapping.resolve(topology);
     let after = mapping.apply(plan).unwrap().resolve(topology);
     assert_holds_kept(plan, &before, &after, restrictions);
-    assert_no_replica_lost(instance, &before, &after);
+    // A base that changes loses all its dead peers, so only those that are up count.
+    let caps = instance.caps();
+    for base in before.digits().bases() {
+        let [old, new] =
+            [&before, &after].map(|mapping| Standing::of(mapping.services_of(base), &caps));
+        assert!(
+            new.up >= old.up.min(instance.rules.replicas().into()),
+            "base {base}: {old:?}, then {new:?}"
+        );
+        assert!(new.up > 0 || new.replicas == old.replicas, "base {base}: {old:?}, then {new:?}");
+    }
     judge::assert_max_loads_kept(&before, &after, topology);
     assert!(plan.verify(mapping, topology).unwrap().is_minimal());
     true

@@ -50,7 +50,7 @@ fn unrestricted(instance: &Instance) -> RebalanceOptions {
 }
 
 /// The rebalance of a `mapping` on the way to the result of a `first` plan. `None` if this plan has only
-/// repaired what fits under the maximum loads, and no replica is down now. Too little room is an error then.
+/// repaired what fits, and no replica is down now, or the caps allow no further one. Too little room is an error then.
 #[track_caller]
 pub(crate) fn next_plan(
     first: &Plan,
@@ -59,11 +59,16 @@ pub(crate) fn next_plan(
     options: &RebalanceOptions,
 ) -> Option<Plan> {
     let is_to_replace = |name: &str| !first.held().contains(&name);
+    let mut free = mapping.clone();
+    for &base in options.get_hold_bases() {
+        free.assign_services(base, [""; 0]).unwrap();
+    }
     match mapping.rebalance(topology, options) {
         Err(RebalanceError::Unsatisfiable(error))
-            if judge::lacks_room(first) && !judge::has_down(mapping, topology, is_to_replace) =>
+            if judge::lacks_room(first)
+                && (error.max_load.is_none()
+                    || !judge::has_down(&free, topology, is_to_replace)) =>
         {
-            assert!(error.max_load.is_some(), "{error}");
             None
         }
         plan => Some(plan.unwrap()),
@@ -103,8 +108,11 @@ fn assert_harmless(instance: &Instance, options: &RebalanceOptions, plan: &Plan)
     let before = mapping.resolve(topology);
     let remaining = domains::drained(topology, plan.drained());
     let kept = Kept::of(plan, mapping, topology, *rules);
-    let bands = Bands::keeping(&remaining, before.digits(), *rules, options.get_tolerance(), &kept)
-        .unwrap();
+    let bands = Bands::keeping(&remaining, before.digits(), *rules, options.get_tolerance(), &kept);
+    let Some(bands) = bands else {
+        assert!(judge::lacks_room(plan));
+        return false;
+    };
 
     let unlimited = options.clone().max_moves(usize::MAX).max_moves_per_base(usize::MAX);
     let end = rebalanced(&before, topology, &unlimited);

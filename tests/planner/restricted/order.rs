@@ -230,18 +230,17 @@ fn loads_keep_their_limits_after_each_wave_and_each_limited_plan() {
     figures::quality("plans that exceed a maximum within a wave", rings);
 }
 
-#[test]
-fn a_curve_has_the_result_of_each_limit() {
-    for (case, mut rng) in cases(500) {
-        let Case { seed, mapping, topology, options, complete } = &case;
+impl Case {
+    fn assert_curve_at(&self, limits: Vec<usize>) {
+        let Self { seed, mapping, topology, options, complete } = self;
         let curve = mapping.rebalance_curve(topology, options).unwrap();
         assert_eq!(curve.moves(), complete.moves());
         let remaining = domains::drained(topology, complete.drained());
         let kept = Kept::of(complete, mapping, topology, options.get_rules());
         let caps =
             judge::Caps::keeping(&remaining, mapping.digits(), options.get_rules(), [], &kept);
-        for limit in case.limits(&mut rng) {
-            let (point, plan) = (curve.after(limit), case.limited(limit));
+        for limit in limits {
+            let (point, plan) = (curve.after(limit), self.limited(limit));
             let after = mapping.apply(&plan).unwrap();
             let invalid = judge::count_invalid_by(&after, &caps);
             assert_eq!(
@@ -249,7 +248,7 @@ fn a_curve_has_the_result_of_each_limit() {
                 (plan.moves(), invalid),
                 "seed {seed}, limit {limit}"
             );
-            if let Some(bands) = case.bands() {
+            if let Some(bands) = self.bands() {
                 assert_eq!(
                     point.misplaced as u64,
                     bands.misplaced(&judge::loads(&after, topology)),
@@ -258,6 +257,24 @@ fn a_curve_has_the_result_of_each_limit() {
             }
         }
     }
+}
+
+#[test]
+fn a_curve_has_the_result_of_each_limit() {
+    for (case, mut rng) in cases(500) {
+        case.assert_curve_at(case.limits(&mut rng));
+    }
+}
+
+#[test]
+fn a_curve_counts_the_invalid_bases_if_a_hold_and_maximum_loads_force_an_excess() {
+    let mut cluster = Cluster::regular(&[1, 1, 1], 3, 2);
+    let mapping = sliced(&cluster.topology(), 3);
+    cluster.add_host(2);
+    let topology = with_max_load(&cluster.topology(), 62);
+    let options = RebalanceOptions::default().drain(cluster.host(1)).hold(cluster.host(6));
+    let complete = mapping.rebalance(&topology, &options).unwrap();
+    Case { seed: 0, mapping, topology, options, complete }.assert_curve_at(vec![32]);
 }
 
 /// Four racks of two hosts, with 96 bases on each. The first host is drained, and others join.

@@ -4,7 +4,8 @@
 use std::assert_matches;
 
 use itertools::Itertools;
-use meta0::{Level, Plan, PrefixMapping, RebalanceError, RebalanceOptions, Topology};
+use meta0::parts::ServicesOf;
+use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Topology};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -13,7 +14,7 @@ use super::{assert_harmless, crowded_rack, lettered, next_plan, rebalanced};
 use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
-use crate::judge::{count_invalid, count_invalid_by};
+use crate::judge::{self, count_invalid, count_invalid_by};
 use crate::notation::{self, base, digits, filled, mapping, rebalancing, rules, show, topology};
 
 #[test]
@@ -173,6 +174,13 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = rebalancing(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
+        // No repair goes on for missing bases alone, or for a number of replicas that no base has.
+        let is_short = |(_, row): (_, ServicesOf<'_>)| row.len() < rules.replicas().into();
+        let may_end_early =
+            mapping.missing_bases().next().is_some() || mapping.iter().all(is_short);
+        if judge::lacks_room(&complete) && may_end_early {
+            return;
+        }
         judged += 1;
 
         let caps = instance.caps_keeping(&Kept::of(&complete, mapping, topology, instance.rules));
@@ -212,31 +220,18 @@ fn end_of_series(
     mapping
 }
 
-/// Each base needs `c`, which has room for 7. Once `x` is replaced, the missing bases are no reason for a
-/// partial plan.
 #[test]
-fn too_little_room_is_an_error_once_no_replica_is_down() {
-    let topology = topology("a=h1 b=h2 c=h3<7 d=h4");
-    let mapping = mapping(1, "8: c x");
-    let options = rebalancing(rules(3, 1)).hold(["d"]);
-    let first = mapping.rebalance(&topology, &options).unwrap();
-    let after = mapping.apply(&first).unwrap();
-    assert_eq!((after.managed_bases("x").count(), after.missing_bases().count()), (0, 9));
-    assert_matches!(
-        after.rebalance(&topology, &options),
-        Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(16)
-    );
-}
-
-/// A counterexample: `c` has room to replace `x`, but the short bases make the whole plan fail.
-#[test]
-fn short_bases_without_room_can_stop_the_repair_of_a_replica_that_is_down() {
+fn short_bases_without_room_delay_no_repair_of_a_replica_that_is_down() {
     let topology = topology("a=h1 b=h2 c=h3<4 x=h4!down");
-    let mapping = filled(1, &["a", "b"], "0: a b x");
-    assert_matches!(
-        mapping.rebalance(&topology, &rebalancing(rules(3, 1))),
-        Err(RebalanceError::Unsatisfiable(error)) if error.max_load == Some(16)
-    );
+    let mapping = filled(1, &["a", "b"], "0: a x | 1: a b c");
+    let options = rebalancing(rules(3, 1));
+    let after = mapping.apply(&mapping.rebalance(&topology, &options).unwrap()).unwrap();
+    assert!(after.count_bases_by_service().filter(|(_, load)| *load > 0).eq([
+        ("a", 16),
+        ("b", 16),
+        ("c", 4)
+    ]));
+    assert!(after.rebalance(&topology, &options).unwrap().is_empty());
 }
 
 /// Each of the two dead bases gets its 5 replicas together. A lower limit ends a series here.

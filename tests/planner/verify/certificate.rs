@@ -9,7 +9,7 @@ use meta0::operations::Freed;
 use meta0::{Level, Plan, PrefixMapping, Strategy};
 use serde_json::{Value, json};
 
-use self::python::Cases;
+pub(crate) use self::python::Cases;
 use super::forged::{FORGERIES, Forger, reorder_changes};
 use crate::figures;
 use crate::instance::{

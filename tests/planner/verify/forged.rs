@@ -131,7 +131,7 @@ fn assert_claims_are_true(instance: &Instance, plan: &Plan, verified: &Verified)
     }
 
     let drained = domains::drained(topology, plan.drained());
-    if !goal.may_miss_bands() {
+    if !goal.may_miss_bands() && Kept::claims(plan).short.is_empty() {
         assert_valid_and_balanced(&after, &drained, goal.rules(), goal.tolerance());
     }
     let report = check(&after, &drained, goal);

@@ -5,12 +5,14 @@ mod certificate;
 mod edited;
 pub(crate) mod forged;
 
+pub(crate) use certificate::Cases;
+
 use meta0::plans::Verified;
 use meta0::{Level, Plan, PrefixMapping, Strategy};
 
-use crate::figures;
 use crate::instance::{Instance, Size, for_all, satisfiable};
 use crate::notation::{self, digits, rebalancing, topology};
+use crate::{figures, judge};
 
 /// Verifies a plan, and panics unless the result has the moves and the bound of the plan.
 #[track_caller]
@@ -72,7 +74,8 @@ fn a_decommission_verifies_as_minimal_with_every_strategy() {
                 continue;
             };
             assert!(assert_verifies(&instance, &plan).is_minimal());
-            assert_eq!(plan.certificate().is_some(), strategy == Strategy::Optimal);
+            let is_flow = strategy == Strategy::Optimal || judge::lacks_room(&plan);
+            assert_eq!(plan.certificate().is_some(), is_flow);
             planned += 1;
         }
     });

@@ -103,6 +103,26 @@ fn growth_drain_and_removal_of_replicas_go_forward_and_back() {
 }
 
 #[test]
+fn a_repair_without_enough_room_takes_bases_from_three_of_five_to_four_of_four() {
+    let before = filled(1, &ADDRESSES[..5], "");
+    let dead: Set = [3, 4].into_iter().collect();
+    let closed = meta0::Service::new("x:1", "x.v0".parse().unwrap()).with_put_locked(true);
+    let cluster = topology(SERVICES, dead).with(closed).unwrap();
+    let plan = before.rebalance(&cluster, &RebalanceOptions::default()).unwrap();
+    for release in Release::SUPPORTED {
+        let mut player = player(&before, plan.clone(), Settings { release, ..Settings::default() });
+        ADDRESSES[3..5].iter().for_each(|address| player.stage.namespace.stop(address));
+        player.stage.dead = dead;
+        player.writes = 30;
+        assert_eq!(complete(&mut player, options(), false).done, 32);
+        assert_eq!(
+            player.stage.namespace.mapping(),
+            filled(1, &[0, 1, 2, 5].map(|id| ADDRESSES[id]), "")
+        );
+    }
+}
+
+#[test]
 fn bases_of_four_digits_move_on_each_supported_release() {
     // With `2211`, the base `1122` shows whether the keys are swapped. Equal rows don't show it.
     let telling = "1122: d e f |";

@@ -23,8 +23,9 @@ pub(crate) fn space_note(cluster: &Topology) -> Option<Note> {
     let option = quoted_option("--max-load", &format!("{}=N", full.first()?.0));
     let subject = agree(full.len(), "service is", "services are");
     let names = first_n(3, full.iter().map(|(name, free)| format!("{name} has {free}% free")));
-    let hint =
-        format!("such a disk gets no further bases, unless a maximum is stated for it: {option}");
+    let hint = format!(
+        "such a disk gets no further bases, unless a maximum is stated for it or its host: {option}"
+    );
     Some(Note::with_hint("space", format!("{subject} nearly full: {names}"), hint))
 }
 

@@ -22,9 +22,9 @@ pub(crate) fn are_all_up(cluster: &Topology) -> bool {
     cluster.services().iter().all(Service::is_up)
 }
 
-/// Whether a service can get new replicas.
+/// Whether OpenIO lets a service get new replicas.
 pub(crate) fn takes_replicas(service: &Service) -> bool {
-    service.is_available() && !service.is_put_locked()
+    service.is_up() && service.score() > 0 && !service.is_put_locked()
 }
 
 /// The number of parts of a location.

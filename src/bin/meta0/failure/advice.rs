@@ -153,6 +153,11 @@ impl Wording<'_> {
             Setting::MaxLoad(needed) => {
                 Options(too_low(self.limits.max_loads, self.cluster, *needed).options)
             }
+            Setting::Open(loads) => {
+                let loads: Vec<_> =
+                    loads.iter().map(|(disk, load)| format!("{disk}={load}")).collect();
+                Options(repeated_option("--max-load", &loads))
+            }
             Setting::MaxMoves(moves) => Options(format!("--max-moves {moves}")),
             Setting::MaxMovesPerBase(moves) => Options(format!("--max-moves-per-base {moves}")),
             Setting::Only(true) => Options("--only".into()),

@@ -44,9 +44,6 @@ pub(crate) fn drawback_note(
 fn implied_state(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
     match drawback.concern {
         Concern::Evacuation => Some("score"),
-        Concern::Lock => {
-            (drawback.names.len() == cluster.put_locked().count()).then_some("put_locked")
-        }
         Concern::Absent => {
             let absent = Naming { cluster, mapping: None }.services(&drawback.names).ok()?;
             let down = cluster.services().iter().filter(|service| !service.is_up());
@@ -77,6 +74,10 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: &Wording<'_>
             })
         }
         (_, Some(remedy)) => Some(wording.hint(remedy)),
+        // The reason names the domains that are full, so no maximum load helps.
+        (Concern::NoRoom, None) if drawback.reason().is_some() => {
+            Some("add failure domains, drain fewer services, or ask for fewer replicas".into())
+        }
         (concern, None) => general_hint(concern).map(Hint::from),
     }
 }

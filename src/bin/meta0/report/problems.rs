@@ -149,15 +149,17 @@ fn loads_note(state: &CheckReport, plan: Option<&Plan>) -> Option<Note> {
     let text = format!("the rules can't be satisfied{meanwhile}");
     let note = mapping_note(text).because(proof.to_string());
     // The warning of such a repair has the same cause.
-    let lacks_room = plan.and_then(Plan::shortfall).is_some_and(|left| left.max_load.is_some());
+    let lacks_room =
+        plan.and_then(Plan::shortfall).is_some_and(|left| left.unsatisfiable.is_some());
     Some(if lacks_room { note.minor() } else { note })
 }
 
 /// The phrase for breaches that no other phrase covers.
 fn other_breaches_phrase(state: &CheckReport) -> String {
-    match state.count(BreachKind::Unavailable) {
-        0 => plural(state.breaches(), "problem"),
-        replicas => {
+    match (state.count(BreachKind::Unavailable), state.count(BreachKind::Short)) {
+        (0, 0) => plural(state.breaches(), "problem"),
+        (0, bases) => format!("{} too few replicas", bases_have(bases)),
+        (replicas, _) => {
             agree(replicas, "replica stays", "replicas stay") + " on services that are down"
         }
     }
@@ -171,10 +173,6 @@ fn invalid_phrases(state: &CheckReport, rules: Rules, new_cap: Option<&str>) -> 
         (BreachKind::Duplicate, "a service twice".to_owned()),
         (BreachKind::TooClose, "replicas too close together".to_owned()),
         (BreachKind::Crowded, "too many replicas in one failure domain".to_owned()),
-        (
-            BreachKind::BelowFloor,
-            "replicas closer together than the maximum loads require".to_owned(),
-        ),
         (BreachKind::Degradation, format!("no quorum after some loss of {lost}")),
     ];
     let mut phrases = Vec::new();

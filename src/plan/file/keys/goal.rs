@@ -3,7 +3,7 @@
 use super::{Command, Keys, StrategyName, base_set, base_set_unless_empty, take, to_bases};
 use crate::cluster::{Digits, Level, Rules, RulesError, RulesObject};
 use crate::options::{DecommissionOptions, RebalanceOptions, Strategy};
-use crate::placement::RulesInForce;
+use crate::placement::{ExcessRule, RulesInForce};
 use crate::plan::file::PlanFileError;
 use crate::plan::file::values::{Fraction, LevelName, Name, Object, Set};
 use crate::plan::{Origin, Proof};
@@ -25,6 +25,7 @@ impl Keys {
         self.at_most = Some(Object(rules.at_most));
         self.bare_caps = (!rules.bare_caps.is_empty()).then_some(Object(rules.bare_caps));
         self.floors = in_force.has_floors().then_some(true);
+        self.prices = in_force.has_prices().then_some(true);
         self.spread = rules.spread.then_some(true);
     }
 
@@ -97,15 +98,27 @@ impl Keys {
         let rules = rules.try_into().map(RulesInForce::stated).map_err(invalid)?;
 
         let Some(Object(bare_caps)) = self.bare_caps.take() else { return Ok(rules) };
+        let excess = if self.prices.take() == Some(true) {
+            ExcessRule::Prices
+        } else if self.floors.take() == Some(true) {
+            ExcessRule::Floors
+        } else {
+            ExcessRule::Shares
+        };
         for (level, cap) in Level::ALL.into_iter().zip(bare_caps.by_level()) {
-            let in_force = rules.to_rules().most_in(level);
-            if cap.is_some_and(|cap| cap == 0 || cap >= in_force) {
-                let message = format!("expected a cap above 0 and below {level}={in_force}");
+            // With prices, a plan can keep the default cap of one level, and exceed that of another.
+            let too_high = match excess {
+                ExcessRule::Prices if level < Level::Volume => {
+                    rules.replicas().min(rules.cap(level) + 1)
+                }
+                _ => rules.to_rules().most_in(level),
+            };
+            if cap.is_some_and(|cap| cap == 0 || cap >= too_high) {
+                let message = format!("expected a cap above 0 and below {level}={too_high}");
                 return Err(PlanFileError::new("bare_caps", message));
             }
         }
-        let rules = rules.with_bare_caps(bare_caps.by_level());
-        Ok(if self.floors.take() == Some(true) { rules } else { rules.without_floors() })
+        Ok(rules.with_bare_caps(bare_caps.by_level(), excess))
     }
 
     fn services(&mut self) -> Result<GoalServices, PlanFileError> {

@@ -2,6 +2,7 @@
 
 mod goal;
 
+use std::collections::BTreeMap;
 use std::num::{NonZeroU16, NonZeroU32};
 
 use serde::{Deserialize, Deserializer, Serialize};
@@ -15,7 +16,7 @@ use super::values::{
 use super::waves::Waves;
 use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix};
 use crate::mapping::Alias;
-use crate::placement::{RulesInForce, ShareKind};
+use crate::placement::{RulesInForce, ShareKind, ShortBases};
 use crate::plan::schedule::Schedule;
 use crate::plan::{Digests, Origin, Plan, Proof, Settings};
 use crate::proof::{Certificate, CountedBands};
@@ -52,11 +53,17 @@ keys! {
     at_most: Object<AtMost>,
     bare_caps: Object<AtMost>,
     floors: bool,
+    prices: bool,
     spread: bool,
     tolerance: Fraction,
     weight: ByName<Weight>,
     max_load: ByName<NonZeroU32>,
     at_most_in: ByName<NonZeroU16>,
+    closed: Set<Name>,
+    closed_at: ByName<u32>,
+    opened: Set<Name>,
+    /// By the number of replicas.
+    short: Vec<Set<BaseName>>,
     drained: Set<Name>,
     held: Set<Name>,
     counts_held: bool,
@@ -156,6 +163,15 @@ impl Keys {
             weight: ByName::unless_empty(weights),
             max_load: ByName::unless_empty(plan.max_loads()),
             at_most_in: ByName::unless_empty(plan.at_most()),
+            closed: name_set_unless_empty(plan.settings.closed.keys()),
+            closed_at: ByName::unless_empty(
+                plan.settings
+                    .closed
+                    .iter()
+                    .filter_map(|(address, load)| Some((&**address, (*load)?))),
+            ),
+            opened: name_set_unless_empty(plan.settings.opened.iter()),
+            short: short_sets(plan),
             counts_held: (plan.settings.shares != ShareKind::Plain).then_some(true),
             capped_shares: (plan.settings.shares == ShareKind::HeldAndCapped).then_some(true),
             renamed: alias_map_unless_empty(plan),
@@ -191,7 +207,7 @@ impl Keys {
         let has_strategy = self.strategy.is_some();
         let (origin, rules) = self.origin(command, digits)?;
         let has_goal = matches!(origin, Origin::Goal(_));
-        let settings = rules.map_or(Settings::NONE, |rules| self.settings(rules));
+        let settings = rules.map_or(Ok(Settings::NONE), |rules| self.settings(rules, digits))?;
         let bands = self.counted_bands(command);
         self.check_unused_keys(command)?;
         let needs_proof = has_goal && !has_strategy;
@@ -220,9 +236,24 @@ impl Keys {
         aliases.into_iter().map(|(Name(id), Name(address))| (id, address)).collect()
     }
 
-    fn settings(&mut self, rules: RulesInForce) -> Settings {
+    fn settings(&mut self, rules: RulesInForce, digits: Digits) -> Result<Settings, PlanFileError> {
+        let names = |set: Option<Set<Name>>| {
+            set.into_iter().flat_map(|Set(names)| names).map(|Name(name)| name)
+        };
+        let mut closed: BTreeMap<_, _> =
+            names(self.closed.take()).map(|name| (name, None)).collect();
+        closed.extend(ByName::take(&mut self.closed_at).map(|(name, load)| (name, Some(load))));
+        let mut short = ShortBases::NONE;
+        for (replicas, bases) in (0..=u16::MAX).zip(self.short.take().unwrap_or_default()) {
+            short.0.extend(
+                to_bases(bases, "short", digits)?.into_iter().map(|base| (base.number(), replicas)),
+            );
+        }
         let weights = ByName::take(&mut self.weight);
-        Settings {
+        Ok(Settings {
+            closed,
+            opened: names(self.opened.take()).collect(),
+            short,
             weights: weights.map(|(address, Weight(weight))| (address, weight)).collect(),
             max_loads: ByName::take(&mut self.max_load).collect(),
             caps: ByName::take(&mut self.at_most_in).collect(),
@@ -232,7 +263,7 @@ impl Keys {
                 (Some(true), _) => ShareKind::Held,
                 _ => ShareKind::Plain,
             },
-        }
+        })
     }
 
     /// The bases that start empty. The plan must change each of them.
@@ -378,4 +409,17 @@ fn alias_map_unless_empty(plan: &Plan) -> Option<AliasMap> {
     let aliases =
         plan.replaced_names().map(|(id, address)| (Name(id.into()), Name(address.into())));
     Some(AliasMap(aliases.collect()))
+}
+
+fn name_set_unless_empty<'a>(names: impl Iterator<Item = &'a Box<str>>) -> Option<Set<Name>> {
+    let set = Set(names.cloned().map(Name).collect());
+    if set.0.is_empty() { None } else { Some(set) }
+}
+
+/// The short bases with no replica after the plan, then those with one, and so on.
+fn short_sets(plan: &Plan) -> Option<Vec<Set<BaseName>>> {
+    let ShortBases(short) = &plan.settings.short;
+    let with = |count| short.iter().filter(move |(_, replicas)| **replicas == count);
+    let set = |count| base_set(with(count).map(|(&base, _)| plan.base(base)));
+    Some((0..=*short.values().max()?).map(set).collect())
 }

@@ -8,6 +8,7 @@ mod before;
 pub(crate) use before::Before;
 use itertools::Itertools;
 
+use super::Cost;
 use crate::planner::caps::Caps;
 use crate::planner::room::{FullDomains, Waiver, Waivers};
 use crate::util::{Lists, MappingIndex, Place};
@@ -221,8 +222,8 @@ impl<'a> Bases<'a> {
     }
 
     /// The cost of a service for a base: 1 if it did not hold the base before.
-    pub(crate) fn cost(&self, base: usize, service: Place) -> i64 {
-        i64::from(!self.before.held(base, service))
+    pub(crate) fn cost(&self, base: usize, service: Place) -> Cost {
+        Cost::from(!self.before.held(base, service))
     }
 
     /// The number of moves of a base: the services that it holds and did not hold before the plan.
@@ -296,17 +297,55 @@ impl<'a> Bases<'a> {
         full_domains.fill(self.without(base, leaving), caps, self.waiver(base));
     }
 
+    /// Adds the domains in which a base pays more for a replica than for `leaving`, plus a `surcharge`.
+    #[inline]
+    pub(crate) fn close_dearer_domains(
+        &self,
+        base: usize,
+        (leaving, surcharge): (Place, isize),
+        caps: &Caps,
+        full_domains: &mut FullDomains,
+    ) {
+        if !caps.prices.is_empty() {
+            let price = self.price(base, leaving, caps).saturating_add_signed(surcharge);
+            full_domains.add_dearer(&self.without(base, leaving), caps, price);
+        }
+    }
+
+    /// The excess that a base saves if it loses a service.
+    pub(crate) fn price(&self, base: usize, service: Place, caps: &Caps) -> usize {
+        caps.price(&self.without(base, service), service)
+    }
+
+    /// The excess that the movable replicas of all bases add to the fixed ones.
+    pub(crate) fn excess(&self, caps: &Caps) -> usize {
+        let of_base = |base: usize| {
+            let cells = self.row(base).iter().copied().enumerate();
+            let is_fixed =
+                move |&(cell, place): &(usize, Place)| self.before.is_fixed(base, cell, place);
+            let price = |(cell, place): (usize, Place)| {
+                let earlier = cells.clone().filter(|other| other.0 < cell || is_fixed(other));
+                caps.price(&earlier.map(|(_, place)| place), place)
+            };
+            cells.clone().filter(|cell| !is_fixed(cell)).map(price).sum::<usize>()
+        };
+        if caps.prices.is_empty() { 0 } else { (0..self.changed.len()).map(of_base).sum() }
+    }
+
     /// The rules that a base may break; `None` if it has to keep all.
     #[inline]
     fn waiver(&self, base: usize) -> Option<&Waiver> {
         self.waivers.get(base).map(|waiver| &**waiver)
     }
 
-    /// Whether a base could get a service after it has lost the service `leaving`.
+    /// Whether a base could get a service after it has lost the service `leaving`, without more excess.
     pub(crate) fn allows(&self, base: usize, leaving: Place, service: Place, caps: &Caps) -> bool {
         match self.waiver(base) {
             None => caps.allows_replacing(self.row(base), leaving, service),
-            Some(waiver) => waiver.allows(&self.without(base, leaving), service, caps),
+            Some(waiver) => {
+                waiver.allows(&self.without(base, leaving), service, caps)
+                    && caps.adds_no_excess(self.row(base), leaving, service)
+            }
         }
     }
 

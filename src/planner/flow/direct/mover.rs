@@ -305,7 +305,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             let passes_left = passes.saturating_sub(pass).max(1);
             let left_at_goal = left_before - left_before / passes_left;
             let may_move_again = self.is_mixing || pass > 0;
-            let has_floors = !self.even.floors.is_empty();
+            let has_prices = !self.even.prices.is_empty();
 
             for base in random.order(bases) {
                 if self.moves_left == left_at_goal || self.receivers.is_empty() {
@@ -314,8 +314,8 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
                 if (!may_move_again && self.is_changed(base)) || waiting.get(base) == Some(&true) {
                     continue;
                 }
-                if has_floors {
-                    self.move_above_floors(base, random);
+                if has_prices {
+                    self.move_without_excess(base, random);
                 } else if self.sites.is_some() {
                     self.move_any::<true, false>(base, random);
                 } else {
@@ -338,7 +338,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
     /// room, the one on the service with the most excess moves. With `HAS_SITES`, the first draw is
     /// in the site of one of the replicas. Without it, the code has no test of sites.
     #[inline]
-    fn move_any<const HAS_SITES: bool, const HAS_FLOORS: bool>(
+    fn move_any<const HAS_SITES: bool, const HAS_PRICES: bool>(
         &mut self,
         base: usize,
         random: &mut Random,
@@ -365,16 +365,16 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
             }
 
             // This case gets its own loop, which has no test of floors or sites.
-            if self.levels.is_empty() && sites.is_none() {
+            if !HAS_PRICES && self.levels.is_empty() && sites.is_none() {
                 return most_overloaded(row, self.excess, |from| sources.has(from));
             }
             let may_leave = |from| {
                 sources.has(from)
                     && self.levels.iter().all(|level| level.allows_in_row(row, from, to))
                     && Self::is_economical(sites, from, to)
+                    && (!HAS_PRICES || self.even.adds_no_excess(row, from, to))
             };
-            let cell = most_overloaded(row, self.excess, may_leave)?;
-            (!HAS_FLOORS || self.even.keeps_floors(row, row[cell], to)).then_some(cell)
+            most_overloaded(row, self.excess, may_leave)
         };
         let mut drawn = None;
         if HAS_SITES && let Some(sender) = draw_overloaded(row, self.excess, random) {
@@ -390,7 +390,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
 
     /// The same under floors of the rules. Few clusters have any, and their test slows all others down by 3 %.
     #[inline(never)]
-    fn move_above_floors(&mut self, base: usize, random: &mut Random) {
+    fn move_without_excess(&mut self, base: usize, random: &mut Random) {
         if self.sites.is_some() {
             self.move_any::<true, true>(base, random);
         } else {

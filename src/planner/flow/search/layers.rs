@@ -61,6 +61,7 @@ impl Solver<'_> {
         self.queue.clear();
         self.sealed.clear();
         self.visits = 0;
+        self.find_max_surcharge();
 
         let tree = &self.tree;
         self.candidates.fill(self.caps, |place| {
@@ -110,11 +111,14 @@ impl Solver<'_> {
         has_deficit
     }
 
+    /// Whether each tight arc through a base costs 1. Before the first change, no base can return to an own service.
+    const fn has_only_plain_moves(&self) -> bool {
+        !self.bases.is_any_changed && self.max_surcharge == 0
+    }
+
     /// Reaches the services that bases with too few replicas could get.
     fn reach_from_short_bases(&mut self) {
-        // Before the first change, no base can return to an own service. So each arc costs 1, and
-        // is tight only at potential 1.
-        if !self.bases.is_any_changed && !self.candidates.has((Layer::NONE, 1)) {
+        if self.has_only_plain_moves() && !self.candidates.has((Layer::NONE, 1)) {
             return;
         }
         for index in 0..self.short.len() {
@@ -126,8 +130,8 @@ impl Solver<'_> {
     /// Reaches the services that could replace the service at `place` in its bases.
     fn reach_from_place(&mut self, place: Place, layer: Layer) {
         let price = self.potential(place) + 1;
-        // Before the first change, all arcs cost 1. Returning here saves building the index.
-        if !self.bases.is_any_changed && !self.candidates.has((Layer::NONE, price)) {
+        // Returning here saves building the index.
+        if self.has_only_plain_moves() && !self.candidates.has((Layer::NONE, price)) {
             return;
         }
         self.index_bases();
@@ -152,12 +156,15 @@ impl Solver<'_> {
 
     /// Reaches the services that could fill a vacancy.
     fn reach_offers(&mut self, vacancy: Vacancy, layer: Layer) {
-        if !self.prepare_offers(vacancy, Layer::NONE) {
-            return;
-        }
-        // All offers are reached, so their order needs no random seed.
-        while let Some(place) = self.next_offer(vacancy, Layer::NONE, 0) {
-            self.reach(place.into(), layer);
+        for surcharge in self.surcharges(vacancy) {
+            let vacancy = vacancy.at(surcharge);
+            if !self.prepare_offers(vacancy, Layer::NONE) {
+                continue;
+            }
+            // All offers are reached, so their order needs no random seed.
+            while let Some(place) = self.next_offer(vacancy, Layer::NONE, 0) {
+                self.reach(place.into(), layer);
+            }
         }
     }
 }

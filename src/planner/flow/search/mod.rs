@@ -25,8 +25,11 @@ impl Solver<'_> {
     /// Whether a tight arc through some base could lead from a service to a layer.
     fn may_lead_to(&mut self, place: Place, layer: Layer) -> bool {
         let potential = self.potential(place);
-        // A change of a base costs -1, 0 or 1, so no tight arc leads further.
-        self.candidates.has_near(layer, potential)
-            && !self.is_cut_off(place, layer, potential - 1..=potential + 1)
+        self.offsets(self.max_surcharge).any(|offset| {
+            // The moves of a change cost -1, 0 or 1, so no tight arc leads further.
+            let key = potential + offset;
+            self.candidates.has_near(layer, key)
+                && !self.is_cut_off(place, layer, key - 1..=key + 1)
+        })
     }
 }

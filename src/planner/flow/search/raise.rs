@@ -2,17 +2,19 @@
 //!
 //! The candidates are still those of this search: the unreached services.
 
+use crate::planner::flow::cost_of;
 use crate::planner::flow::solver::Solver;
 use crate::planner::flow::sorted_services::Layer;
 use crate::planner::flow::vacancy::Vacancy;
+use crate::planner::flow::{BLOCKED, Cost};
 use crate::util::{Node, Place};
 
 /// No arc to an unreached node has a lower reduced cost, since the search followed all tight arcs.
-const MIN_RAISE: i64 = 1;
+const MIN_RAISE: Cost = 1;
 
 impl Solver<'_> {
     /// Raises the potentials of all unreached nodes.
-    pub(crate) fn raise_by(&mut self, raise: i64) {
+    pub(crate) fn raise_by(&mut self, raise: Cost) {
         for (potential, layer) in self.tree.potential.iter_mut().zip(&self.layers) {
             if *layer == Layer::NONE {
                 *potential += raise;
@@ -22,8 +24,8 @@ impl Solver<'_> {
 
     /// The lowest reduced cost of an arc from a reached to an unreached node; `None` if there is no
     /// such arc.
-    pub(crate) fn lowest_raise(&mut self) -> Option<i64> {
-        let mut raise = i64::MAX;
+    pub(crate) fn lowest_raise(&mut self) -> Option<Cost> {
+        let mut raise = BLOCKED;
         for index in 0..self.short.len() {
             if raise <= MIN_RAISE {
                 break;
@@ -42,11 +44,11 @@ impl Solver<'_> {
                 self.lower_by_bases(place, &mut raise);
             }
         }
-        (raise != i64::MAX).then_some(raise)
+        (raise != BLOCKED).then_some(raise)
     }
 
     /// Lowers `raise` to the cheapest arc of the load tree from a node.
-    fn lower_by_tree(&self, node: Node, raise: &mut i64) {
+    fn lower_by_tree(&self, node: Node, raise: &mut Cost) {
         let parent = self.tree.parent(node);
         if parent.is_some() && self.is_unreached(parent) {
             *raise = self.tree.cost_up(node).min(*raise);
@@ -59,22 +61,12 @@ impl Solver<'_> {
     }
 
     /// Lowers `raise` to the cheapest arc from a service through one of its bases.
-    fn lower_by_bases(&mut self, place: Place, raise: &mut i64) {
-        let potential = self.potential(place);
-        // A change of a base costs at least -1, so an arc to potential `p` has a reduced cost of at
-        // least `potential - 1 - p`. So arcs to `too_low` and below can't lower the raise.
-        let too_low = (potential - 1).saturating_sub(*raise);
-        // A change costs at most 1, so an arc to `too_high` or above would be tight or negative.
-        let too_high = potential + 1;
-        let Some(nearest) = self.candidates.highest_between(Layer::NONE, too_low, too_high) else {
-            return;
-        };
-        if self.is_cut_off(place, Layer::NONE, too_low..=too_high) {
-            return;
-        }
-
+    fn lower_by_bases(&mut self, place: Place, raise: &mut Cost) {
         // No base of this service has a cheaper arc, so the loop can stop at this value.
-        let lower_bound = (potential - 1 - nearest).max(MIN_RAISE);
+        let most = self.highest_price().min(self.max_surcharge + 1);
+        let bounds =
+            self.offsets(most).filter_map(|offset| self.lower_bound(place, offset, *raise));
+        let Some(lower_bound) = bounds.min() else { return };
         self.index_bases();
         let by_service = self.by_service.as_ref().expect("found above");
         for base in by_service.all_of(place, &self.bases) {
@@ -88,24 +80,54 @@ impl Solver<'_> {
         }
     }
 
+    /// A lower bound on the arcs from a service through its bases, with one of the [offsets](Solver::offsets). `None` if
+    /// none of them can lower the raise.
+    fn lower_bound(&mut self, place: Place, offset: Cost, raise: Cost) -> Option<Cost> {
+        let key = self.potential(place) + offset;
+        // The moves of a change cost at least -1, so an arc to the key `p` has a reduced cost of at
+        // least `key - 1 - p`. So arcs to `too_low` and below can't lower the raise.
+        let too_low = key - 1 - raise;
+        // They cost at most 1, so an arc to `too_high` or above would be tight or negative.
+        let too_high = key + 1;
+        let nearest = self.candidates.highest_between(Layer::NONE, too_low, too_high)?;
+        if self.is_cut_off(place, Layer::NONE, too_low..=too_high) {
+            return None;
+        }
+        Some((key - 1 - nearest).max(MIN_RAISE))
+    }
+
     /// Lowers `raise` to the cheapest arc that fills a vacancy.
-    fn lower_by_vacancy(&mut self, vacancy: Vacancy, raise: &mut i64) {
-        let Vacancy { base, leaving, price } = vacancy;
+    fn lower_by_vacancy(&mut self, vacancy: Vacancy, raise: &mut Cost) {
+        let Vacancy { base, leaving, .. } = vacancy;
         let may_move = self.may_move(base, leaving);
         // A base that may not move has only arcs back to the services that it has lost.
         if !may_move && self.bases.lost(base).all(|service| !self.is_unreached(service.into())) {
             return;
         }
 
-        self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
-        self.lower_by_own_services(vacancy, raise);
-        if may_move {
-            self.lower_by_new_services(price, raise);
+        for surcharge in self.lowest_surcharge(vacancy)..=self.highest_price() {
+            // The potentials make up for at most `max_surcharge`, and the other costs for less than half a unit.
+            if surcharge > self.max_surcharge
+                && 2 * *raise < cost_of(2 * (surcharge - self.max_surcharge) - 1)
+            {
+                return;
+            }
+            self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
+            self.bases.close_dearer_domains(
+                base,
+                (leaving, surcharge),
+                self.caps,
+                &mut self.full_domains,
+            );
+            self.lower_by_own_services(vacancy.at(surcharge), raise);
+            if may_move {
+                self.lower_by_new_services(vacancy.at(surcharge).price, raise);
+            }
         }
     }
 
     /// Lowers `raise` to the cheapest arc that returns a base to a service outside `full_domains`.
-    fn lower_by_own_services(&self, vacancy: Vacancy, raise: &mut i64) {
+    fn lower_by_own_services(&self, vacancy: Vacancy, raise: &mut Cost) {
         let reduced_cost = |service: Place| vacancy.return_price() - self.potential(service);
         loop {
             let is_cheaper = |service: Place| {
@@ -119,7 +141,7 @@ impl Solver<'_> {
 
     /// Lowers `raise` to the cheapest arc to a new service outside `full_domains`. This also finds
     /// own services, but overestimates their cost by 1, so they can't make the raise too low.
-    fn lower_by_new_services(&mut self, price: i64, raise: &mut i64) {
+    fn lower_by_new_services(&mut self, price: Cost, raise: &mut Cost) {
         // The higher the potential, the cheaper the arc. So the potentials are tried downwards.
         let mut too_high = price;
         while let Some(potential) =

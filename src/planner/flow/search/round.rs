@@ -212,12 +212,15 @@ impl Solver<'_> {
 
     /// Gives a base a service in a layer, in place of the service that leaves.
     fn fill_vacancy(&mut self, vacancy: Vacancy, layer: Layer) -> Option<Waypoint> {
-        if !self.prepare_offers(vacancy, layer) {
-            return None;
-        }
-        // A fixed seed would give the bases of one service the same new partner.
-        let seed = self.random.below(SEEDS);
-        let to = self.next_offer(vacancy, layer, seed)?;
+        let to = self.surcharges(vacancy).find_map(|surcharge| {
+            let vacancy = vacancy.at(surcharge);
+            if !self.prepare_offers(vacancy, layer) {
+                return None;
+            }
+            // A fixed seed would give the bases of one service the same new partner.
+            let seed = self.random.below(SEEDS);
+            self.next_offer(vacancy, layer, seed)
+        })?;
 
         let base = u32::try_from(vacancy.base).expect("at most 65,536 bases");
         let from = vacancy.leaving;

@@ -10,6 +10,7 @@
 use std::ops::RangeInclusive;
 
 use crate::planner::caps::{CappedDomain, Caps};
+use crate::planner::flow::Cost;
 use crate::planner::flow::bases::Bases;
 use crate::planner::flow::solver::{CapKind, Solver};
 use crate::planner::flow::sorted_services::Layer;
@@ -102,7 +103,7 @@ impl Solver<'_> {
         &mut self,
         place: Place,
         layer: Layer,
-        potentials: RangeInclusive<i64>,
+        potentials: RangeInclusive<Cost>,
     ) -> bool {
         if self.sealed.is_empty() {
             return false;

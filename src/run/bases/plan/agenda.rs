@@ -395,7 +395,7 @@ impl Agenda {
             let Some(service) = topology.find(name).map(|index| topology.at(index)) else {
                 return false;
             };
-            service.is_put_locked() || (service.is_up() && !service.is_available())
+            service.is_put_locked() || (service.is_up() && service.score() <= 0)
         };
         self.receivers(&state.own.mapping).into_iter().filter(is_closed).collect()
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use meta0::proof::Goal;
-use meta0::{Base, Level, Plan, PrefixMapping, Rules, Service, Tolerance, Topology};
+use meta0::{Base, Level, Plan, Prefix, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use super::{Bands, Distance};
 use crate::default_caps::{self, Staying};
@@ -20,28 +20,44 @@ pub(crate) struct Kept {
     /// The further replicas that need no room if the maximum loads are too small: those of held bases on such
     /// services, and those that have to stay above a maximum load.
     pub(super) further: usize,
-    /// Whether the floors leave no room under the maximum loads.
-    pub(crate) drops_floors: bool,
+    /// Whether the default caps have prices, even if the shares have room under them.
+    pub(crate) has_prices: bool,
+    /// The loads that limit the shares of closed services, by address.
+    pub(crate) closed_at: BTreeMap<String, usize>,
+    /// The number of replicas that a repair leaves to each short base.
+    pub(crate) short: BTreeMap<Base, usize>,
     /// The load of each held service, by address or by an unknown name.
     pub(super) held: BTreeMap<String, usize>,
-    /// The same names, also if their loads don't count.
-    pub(super) closed: BTreeSet<String>,
     /// Whether the even caps of the cluster without the hold limit the shares.
     pub(super) is_capped: bool,
 
     /// The loads that count for the default caps, whether they change the shares or not.
     pub(super) staying: Staying,
-    /// The replicas that stay in each base which needs room.
-    pub(super) rows: BTreeSet<Staying>,
 }
 
 impl Kept {
+    pub(crate) fn priced(has_prices: bool) -> Self {
+        Self { has_prices, ..Self::default() }
+    }
+
     /// For a decommission of some services, from all their bases or from some.
     pub(crate) fn decommission(
         mapping: &PrefixMapping,
         topology: &Topology,
-        (rules, tolerance): (Rules, Tolerance),
+        given: (Rules, Tolerance),
         services: &[&str],
+        bases: Option<&[Base]>,
+    ) -> Self {
+        Self::default().of_decommission(mapping, topology, given, (services, &[]), bases)
+    }
+
+    /// The same with held services. It keeps the prices and the short bases.
+    pub(crate) fn of_decommission(
+        self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        (rules, tolerance): (Rules, Tolerance),
+        (services, held): (&[&str], &[&str]),
         bases: Option<&[Base]>,
     ) -> Self {
         let mapping = mapping.resolve(topology);
@@ -55,9 +71,13 @@ impl Kept {
                 && mapping.services_of(*base).any(is_leaving)
         };
 
-        let is_open =
-            |name: &str| domains::find(&remaining, name).is_some_and(domains::is_available);
-        let mut closed = mapping.names().chain(leaving.iter().copied()).collect_vec();
+        let full = remaining.services().iter().filter(|service| domains::is_closed(service));
+        let held = held.iter().copied().chain(full.map(Service::address)).collect_vec();
+        let is_open = |name: &str| {
+            domains::find(&remaining, name).is_some_and(domains::is_available)
+                && !held.contains(&name)
+        };
+        let mut closed = mapping.names().chain(leaving.iter().chain(&held).copied()).collect_vec();
         closed.retain(|name| !drained.contains(name) && (is_leaving(name) || !is_open(name)));
         let staying = |bases: &[Base]| {
             let keeps = |base: &Base, name| {
@@ -68,52 +88,49 @@ impl Kept {
         };
 
         let all = mapping.digits().bases().collect_vec();
-        let rows = all.iter().copied().filter(is_freed).map(|base| staying(&[base])).collect();
         let absent = Self::absent(&mapping, &remaining, |name| !is_leaving(name));
         let is_frozen = |base: Base| bases.is_some_and(|bases| !bases.contains(&base));
         let further = further(&mapping, &remaining, |name| !is_leaving(name), is_frozen);
-        let kept = Self { staying: staying(&all), rows, further, ..absent };
-        if kept.bare_caps(&remaining, all.len(), rules).is_empty() {
-            return kept;
-        }
+        let kept = Self { staying: staying(&all), further, absent: absent.absent, ..self };
+        let has_prices = !kept.bare_caps(&remaining, all.len(), rules).is_empty();
         let is_overloaded = |service: &&Service| {
             let load = mapping.managed_bases(service.address()).unique().count();
-            service.max_load().is_some_and(|max_load| load > max_load.get() as usize)
+            has_prices && service.max_load().is_some_and(|max_load| load > max_load.get() as usize)
         };
         let overloaded = domains::available(remaining.services()).into_iter().filter(is_overloaded);
-        let held = overloaded.map(Service::address).filter(|name| !is_leaving(name));
+        let held = overloaded
+            .map(Service::address)
+            .chain(held.iter().copied())
+            .filter(|name| !is_leaving(name));
         kept.holding(&mapping, &remaining, (rules, tolerance), held.map(str::to_owned).collect())
     }
 
-    /// The rules with all caps stated. Drained services must be unavailable.
+    /// The highest load that a plan may leave to a service.
+    pub(crate) fn limit(&self, service: &Service) -> Option<usize> {
+        let max_load = service.max_load().map(|max_load| max_load.get() as usize);
+        max_load.into_iter().chain(self.closed_at.get(service.address()).copied()).min()
+    }
+
+    /// The caps that no base may exceed, all stated. Drained services must be unavailable.
     pub(crate) fn in_force(&self, topology: &Topology, bases: usize, rules: Rules) -> Rules {
-        let rules = default_caps::following(topology, rules);
-        let room = |rules, row| default_caps::room(topology, 1, rules, row);
-        default_caps::best(rules, |capped| {
-            default_caps::fits(topology, bases, capped, &self.staying)
-                && self.rows.iter().all(|row| room(capped, row) == room(rules, row))
-        })
+        let priced = self.bare_caps(topology, bases, rules).into_keys();
+        let bare = default_caps::bare(topology, bases, rules, &self.staying);
+        priced.fold(bare, |bare, level| bare.at_most(level, rules.replicas()).unwrap())
     }
 
-    /// Whether a service keeps its replicas, and gets no others.
-    pub(crate) fn holds(&self, service: &Service) -> bool {
-        self.closed.contains(service.address())
-    }
-
-    /// Whether all replicas may move.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.staying.is_empty() && self.rows.is_empty()
-    }
-
-    /// The bare caps that are tighter than those in force.
+    /// The default caps that have a price.
     pub(crate) fn bare_caps(&self, topology: &Topology, bases: usize, rules: Rules) -> BareCaps {
         if default_caps::are_stated(rules) {
             return BareCaps::new();
         }
-        let in_force = self.in_force(topology, bases, rules);
         let bare = default_caps::bare(topology, bases, rules, &self.staying);
+        let limited = self.closed_at.clone().into_iter().chain(self.staying.clone()).collect();
+        if !self.has_prices && default_caps::fits(topology, bases, bare, &limited) {
+            return BareCaps::new();
+        }
+        let stated = default_caps::without(topology, rules);
         let caps = Level::ALL.into_iter().map(|level| (level, domains::cap(bare, level)));
-        caps.filter(|&(level, cap)| cap < default_caps::most_in(in_force, level)).collect()
+        caps.filter(|&(level, cap)| cap < default_caps::most_in(stated, level)).collect()
     }
 
     /// For a plan without holds. `stays` says whether it leaves the replicas of a service in place.
@@ -141,16 +158,44 @@ impl Kept {
     ) -> Self {
         let Some(goal) = plan.goal() else { return Self::default() };
         let given = (rules, goal.tolerance());
-        if let Goal::Decommission { services, options } = goal {
-            let leaving = services.iter().map(String::as_str).collect_vec();
-            return Self::decommission(mapping, topology, given, &leaving, options.get_bases());
-        }
-        let Goal::Rebalance(options) = goal else { panic!("an unknown goal") };
+        let held = plan.held().collect_vec();
         let remaining = domains::drained(topology, plan.drained());
-        Self::rebalance(mapping, &remaining, given, plan.held(), options.get_hold_bases())
+        let claims = Self::claims(plan);
+        match goal {
+            Goal::Decommission { services, options } => {
+                let leaving = services.iter().map(String::as_str).collect_vec();
+                claims.of_decommission(
+                    mapping,
+                    &remaining,
+                    given,
+                    (&leaving, &held),
+                    options.get_bases(),
+                )
+            }
+            Goal::Rebalance(options) => {
+                claims.of_rebalance(mapping, &remaining, given, &held, options.get_hold_bases())
+            }
+            _ => panic!("an unknown goal"),
+        }
     }
 
-    /// For a rebalance that holds some services and bases. Its caps leave room for the replicas that are down.
+    /// What a plan file says about its prices, its closed services and its short bases. `placement::prices`
+    /// judges these claims.
+    pub(crate) fn claims(plan: &Plan) -> Self {
+        let json: serde_json::Value = serde_json::from_str(&plan.to_json()).unwrap();
+        let by_replicas: Vec<Vec<Prefix>> =
+            serde_json::from_value(json["short"].clone()).unwrap_or_default();
+        let mut short = BTreeMap::new();
+        for (replicas, prefixes) in by_replicas.into_iter().enumerate() {
+            short.extend(
+                prefixes.into_iter().map(|prefix| (Base::of(prefix, plan.digits()), replicas)),
+            );
+        }
+        let closed_at = serde_json::from_value(json["closed_at"].clone()).unwrap_or_default();
+        Self { has_prices: json["prices"] == true, closed_at, short, ..Self::default() }
+    }
+
+    /// For a rebalance that holds some services and bases.
     pub(crate) fn rebalance(
         mapping: &PrefixMapping,
         topology: &Topology,
@@ -158,25 +203,27 @@ impl Kept {
         held: impl IntoIterator<Item: AsRef<str>>,
         held_bases: &[Base],
     ) -> Self {
+        Self::default().of_rebalance(mapping, topology, given, held, held_bases)
+    }
+
+    /// The same. It keeps the prices, the closed services and the short bases.
+    pub(crate) fn of_rebalance(
+        self,
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        given: (Rules, Tolerance),
+        held: impl IntoIterator<Item: AsRef<str>>,
+        held_bases: &[Base],
+    ) -> Self {
         let mapping = &mapping.resolve(topology);
-        let (mut kept, held) = Self::with_loads(mapping, topology, held);
-        kept.further = further(
+        let (Self { absent, staying, .. }, held) = Self::with_loads(mapping, topology, held);
+        let further = further(
             mapping,
             topology,
             |name| held.contains(name),
             |base| held_bases.contains(&base),
         );
-        let is_lost = |name| {
-            !held.contains(name) && !domains::find(topology, name).is_some_and(Service::is_up)
-        };
-        for (base, row) in mapping {
-            if !held.is_empty() && !held_bases.contains(&base) && row.clone().any(is_lost) {
-                let load =
-                    |name: &String| (name.clone(), usize::from(row.clone().contains(&**name)));
-                kept.rows.insert(kept.staying.keys().map(load).collect());
-            }
-        }
-        kept.holding(mapping, topology, given, held)
+        Self { absent, further, staying, ..self }.holding(mapping, topology, given, held)
     }
 
     /// For a check in which some services are held. They don't count if nothing has to move.
@@ -212,7 +259,7 @@ impl Kept {
         (rules, tolerance): (Rules, Tolerance),
         held: BTreeSet<String>,
     ) -> Self {
-        let mut kept = Self { closed: held.clone(), ..self };
+        let mut kept = self;
         if held.is_empty() {
             return kept;
         }

@@ -1,7 +1,7 @@
 //! The loads of domains with which the fewest replicas exceed the bare caps.
 //!
-//! A replica costs the more, the further it takes its site above the bare cap; then its rack; then its
-//! host. Domains are nested and the costs only rise, so it is best to place the cheapest replica again
+//! A replica costs the more, the further it takes its site, its rack and its host above their bare caps.
+//! Domains are nested and the costs only rise, so it is best to place the cheapest replica again
 //! and again. A domain gets the most if it wins each tie, and the least if it loses each.
 
 use std::collections::BTreeMap;
@@ -59,8 +59,8 @@ struct Greed {
     /// The replicas that each service can get.
     free: Vec<usize>,
     to_place: usize,
-    /// The loads up to which sites, racks, hosts and volumes are filled, the cheapest first.
-    stages: Vec<[usize; 4]>,
+    /// The loads up to which sites, racks, hosts and volumes are filled, each with its price.
+    stages: Vec<([usize; 4], usize)>,
 }
 
 impl Greed {
@@ -82,7 +82,10 @@ impl Greed {
         let replicas = usize::from(room.rules.replicas());
         let [sites, racks, hosts, _] =
             Level::ALL.map(|level| *bare.get(&level).unwrap_or(&replicas)..=replicas);
-        let stage = |(site, rack, host)| [site, rack, host, 1].map(|cap| cap * room.bases);
+        let free = sites.start() + racks.start() + hosts.start();
+        let stage = |(site, rack, host)| {
+            ([site, rack, host, 1].map(|cap| cap * room.bases), site + rack + host - free)
+        };
         Self {
             domains: all,
             paths,
@@ -100,7 +103,11 @@ impl Greed {
         let mut loads = self.domains.iter().map(|domain| domain.held).collect_vec();
         let mut free = self.free.clone();
         let mut left = self.to_place;
-        for (stage, &service) in iproduct!(&self.stages, order) {
+        let prices = self.stages.iter().map(|(_, price)| price).sorted().dedup().collect_vec();
+        for (price, &service, (stage, of_stage)) in iproduct!(prices, order, &self.stages) {
+            if of_stage > price {
+                continue;
+            }
             let path = &self.paths[service];
             let rooms = path.iter().zip(stage).map(|(&domain, &most)| {
                 most.min(self.domains[domain].room).saturating_sub(loads[domain])

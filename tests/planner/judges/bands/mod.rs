@@ -68,15 +68,16 @@ impl Bands {
         };
         let tolerance = Exact::from(tolerance);
 
-        let bare = kept.bare_caps(topology, digits.count(), rules);
         let mut services = Vec::new();
         for service in topology.services() {
             let mut band = band_around(share_of(service), tolerance);
-            if let Some(max_load) = service.max_load() {
-                if !bare.is_empty() && share_of(service) == Exact::whole(max_load.get() as usize) {
+            if let Some(limit) = kept.limit(service) {
+                if kept.closed_at.contains_key(service.address())
+                    && share_of(service) == Exact::whole(limit)
+                {
                     band.floor = band.ceil;
                 }
-                band.ceil = band.ceil.min(max_load.get().into());
+                band.ceil = band.ceil.min(limit as u64);
                 band.floor = band.floor.min(band.ceil);
             }
             services.push(band);
@@ -85,10 +86,7 @@ impl Bands {
         let band_of_domain = |domain: &Domain| {
             let members = topology.members(domain).iter();
             let share = members.map(|member| share_of(&topology.services()[member.index()])).sum();
-            let is_exact = |&level: &Level| {
-                level == domain.level() || (level > domain.level() && !kept.drops_floors)
-            };
-            band_around(share, if bare.keys().any(is_exact) { Exact::ZERO } else { tolerance })
+            band_around(share, tolerance)
         };
         let domains =
             Level::ALL.map(|level| topology.domains(level).iter().map(band_of_domain).collect());

@@ -38,6 +38,11 @@ impl<'a> Room<'a> {
         Self { kept: kept.clone(), ..self }
     }
 
+    /// The room if only the closed services count with their loads.
+    pub(super) fn closing(self, kept: &Kept) -> Self {
+        Self { kept: Kept { closed_at: kept.closed_at.clone(), ..Kept::default() }, ..self }
+    }
+
     /// The replicas that held services have in any case.
     pub(super) fn held(&self, services: &[&Service]) -> usize {
         services.iter().filter_map(|service| self.kept.held.get(service.address())).sum()
@@ -57,10 +62,7 @@ impl<'a> Room<'a> {
         if let Some(&load) = self.kept.held.get(service.address()) {
             return load;
         }
-        match service.max_load() {
-            Some(max_load) => self.bases.min(max_load.get() as usize),
-            None => self.bases,
-        }
+        self.kept.limit(service).unwrap_or(self.bases).min(self.bases)
     }
 
     /// A domain has the room of its parts, unless its cap allows less.

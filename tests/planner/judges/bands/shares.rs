@@ -56,11 +56,22 @@ fn shares_under<'a>(
         absent += kept.further;
         total = replicas_to_share(topology, digits.count(), rules, absent);
     }
+    let mut is_roomy = room.is_enough(topology.services());
+    let room = room.closing(kept);
+    if !kept.short.is_empty() {
+        let replicas = usize::from(rules.replicas());
+        absent = kept.absent
+            + kept.short.values().map(|&short| replicas.saturating_sub(short)).sum::<usize>();
+        total = (digits.count() * replicas).saturating_sub(absent);
+        is_roomy = false;
+    }
+    if !kept.short.is_empty() || !kept.closed_at.is_empty() {
+        total = total.min(room.of_cluster(topology.services()));
+    }
     if room.members(topology.services()).is_empty() || room.of_cluster(topology.services()) < total
     {
         return None;
     }
-    let is_roomy = room.is_enough(topology.services());
     let mut room = room.keeping(kept);
     let available = room.members(topology.services());
     if !kept.held.is_empty() {
@@ -128,7 +139,8 @@ fn even_caps_after_hold(
     if !super::has_room(&restored, rules, digits.count()) {
         return Vec::new();
     }
-    let shares = shares_under(&restored, digits, rules, bare, &Kept::default()).unwrap();
+    let closed = Kept { closed_at: kept.closed_at.clone(), ..Kept::default() };
+    let shares = shares_under(&restored, digits, rules, bare, &closed).unwrap();
     let services = restored.services().iter().collect_vec();
     let of_level = |level| {
         let mut caps = BTreeMap::new();

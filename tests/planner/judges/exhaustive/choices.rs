@@ -100,10 +100,6 @@ impl<'a> Choices<'a> {
         let kept = self.kept.services_of(base);
         let mut all = kept.filter_map(|name| domains::find(self.caps.topology, name)).collect_vec();
         all.extend(&added);
-        let Caps { floors, topology, .. } = self.caps;
-        if floors.is_exceeded(&all, topology) || floors.is_missed(&all, topology) {
-            return false;
-        }
         added.iter().cartesian_product(Level::ALL).all(|(service, level)| {
             let count = domains::count_near(&all, service, level);
             let mut caps =

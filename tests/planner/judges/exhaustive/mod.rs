@@ -22,8 +22,8 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     let topology = &domains::drained(topology, drained.iter().copied());
     let before = &mapping.resolve(topology);
     Bands::new(topology, before.digits(), *rules, *tolerance)?;
-    let kept = bands::Kept::rebalance(before, topology, (*rules, *tolerance), held, held_bases);
-    if has_floors(&kept, topology, instance) && !(held.is_empty() && held_bases.is_empty()) {
+    let kept = oracle::least(mapping, topology, *rules, *tolerance, restrictions)?.kept;
+    if has_prices(&kept, topology, instance) {
         return None;
     }
     let caps = Caps::keeping(topology, before.digits(), *rules, [], &kept);
@@ -47,8 +47,8 @@ fn best_rebalance(instance: &Instance, restrictions: Restrictions<'_>) -> Option
     Some(choices.best(&bands, &by_base))
 }
 
-/// The search knows floors only if all replicas may move.
-fn has_floors(kept: &bands::Kept, topology: &meta0::Topology, instance: &Instance) -> bool {
+/// The search knows no prices.
+fn has_prices(kept: &bands::Kept, topology: &meta0::Topology, instance: &Instance) -> bool {
     !kept.bare_caps(topology, instance.mapping.num_bases(), instance.rules).is_empty()
 }
 
@@ -71,7 +71,7 @@ fn best_decommission(
         None => domains::drained(topology, leaving.iter().copied()),
     };
     let kept = bands::Kept::decommission(before, topology, (*rules, *tolerance), leaving, bases);
-    if has_floors(&kept, &remaining, instance) {
+    if has_prices(&kept, &remaining, instance) {
         return Decommission::TooMuchToTry;
     }
     let caps = Caps::keeping(&remaining, before.digits(), *rules, [], &kept);

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{Digits, Level, Rules, Service, Topology};
+use meta0::{Digits, Level, PrefixMapping, Rules, Service, Topology};
 
-use super::Floors;
-use crate::bands::{self, Exact, Kept};
+use crate::bands::{self, BareCaps, Exact, Kept};
 use crate::domains::{self, NamedCaps, count_near};
+use crate::judges::excess;
 
 /// A rule that caps the replicas of a base in a domain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,17 +23,21 @@ impl Rule {
 }
 
 /// The cap of each domain of a topology, by each rule.
+#[derive(Clone)]
 pub(crate) struct Caps<'a> {
     pub(crate) topology: &'a Topology,
     pub(crate) rules: Rules,
-    /// They decide on validity only if all replicas may move. Otherwise a base may lack room for them.
-    pub(crate) floors: Floors,
+    /// The default caps that have a price.
+    pub(crate) bare: BareCaps,
+    /// The least excess that the shares allow. `None` without shares.
+    least_excess: Option<Exact>,
     named: NamedCaps<'a>,
     /// Empty without the rule `spread`.
     even: Vec<EvenCap<'a>>,
 }
 
 /// The share of a domain in one base, rounded up. The rule `spread` allows no more replicas there.
+#[derive(Clone)]
 struct EvenCap<'a> {
     level: Level,
     /// Any service of the domain.
@@ -67,37 +71,44 @@ impl<'a> Caps<'a> {
     ) -> Self {
         let remaining = domains::drained(topology, drained);
         let in_force = kept.in_force(&remaining, digits.count(), rules);
-        let floors = if kept.is_empty()
-            && remaining.services().iter().any(|service| service.max_load().is_some())
-        {
-            Floors::new(&remaining, digits, rules, kept)
-        } else {
-            Floors::default()
-        };
-        let mut caps = Self {
-            topology,
-            floors,
-            rules: in_force,
-            named: NamedCaps::new(topology),
-            even: Vec::new(),
-        };
-        if !rules.is_spread() {
-            return caps;
-        }
-        let Some(shares) = bands::shares_keeping(&remaining, digits, rules, kept) else {
+        let bare = kept.bare_caps(&remaining, digits.count(), rules);
+        let needs_shares = rules.is_spread() || !bare.is_empty();
+        let named = NamedCaps::new(topology);
+        let mut caps =
+            Self { topology, rules: in_force, bare, least_excess: None, named, even: Vec::new() };
+        let Some(shares) =
+            needs_shares.then(|| bands::shares_keeping(&remaining, digits, rules, kept)).flatten()
+        else {
             return caps;
         };
+        let mut least_excess = Exact::ZERO;
         let services = topology.services().iter().collect_vec();
         // Volumes need no even cap: two replicas in a volume break the minimum distance.
         for level in [Level::Site, Level::Rack, Level::Host] {
             for members in domains::group(&services, level) {
                 let of_members = members.iter().filter_map(|member| shares.get(member.address()));
                 let share: Exact = of_members.copied().sum();
-                let cap = share.over(digits.count()).ceil().max(1);
-                caps.even.push(EvenCap { level, member: members[0], cap: cap.try_into().unwrap() });
+                let cap = usize::try_from(share.over(digits.count()).ceil().max(1)).unwrap();
+                if rules.is_spread() {
+                    caps.even.push(EvenCap { level, member: members[0], cap });
+                }
+                for full in caps.bare.get(&level).copied().unwrap_or(cap)..cap {
+                    least_excess = least_excess + (share - Exact::whole(full * digits.count()));
+                }
             }
         }
-        caps
+        Self { least_excess: Some(least_excess), ..caps }
+    }
+
+    /// The caps by which a mapping is valid: with the default ones, if it has more excess than its shares need.
+    pub(crate) fn judging(mut self, mapping: &PrefixMapping) -> Self {
+        let excess = || Exact::whole(excess::of_mapping(mapping, self.topology, &self.bare));
+        if self.least_excess.is_some_and(|least| excess() > least) {
+            for (level, cap) in std::mem::take(&mut self.bare) {
+                self.rules = self.rules.at_most(level, cap.try_into().unwrap()).unwrap();
+            }
+        }
+        self
     }
 
     /// The cap of the domain that contains `member` at a level: the smallest of all rules.

@@ -90,9 +90,10 @@ pub(crate) fn overload(allowed: &[u64], loads: &[u64], topology: &Topology) -> u
     overload
 }
 
-/// Whether a plan says that the maximum loads allow only a repair. `placement::repairs` judges such plans.
+/// Whether a plan says that there is room only for a repair. `placement::prices` judges such plans.
 pub(crate) fn lacks_room(plan: &Plan) -> bool {
-    plan.shortfall().is_some_and(|left| left.max_load.is_some())
+    plan.shortfall()
+        .is_some_and(|left| left.unsatisfiable.is_some() || !left.without_room.is_empty())
 }
 
 /// Whether a mapping has replicas on a service that is down or unknown, and passes a test.

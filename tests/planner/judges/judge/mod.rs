@@ -1,7 +1,6 @@
 //! Checks a mapping against the definitions of the rules, base by base.
 
 mod caps;
-mod floors;
 mod loads;
 mod standing;
 
@@ -9,7 +8,6 @@ use itertools::Itertools;
 use meta0::{Base, Level, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 pub(crate) use self::caps::{Caps, Rule, crowded_by};
-pub(crate) use self::floors::Floors;
 pub(crate) use self::loads::{
     assert_max_loads_kept, distance_from_bands, distance_keeping, has_down, has_max_loads,
     lacks_room, loads, moves_between, overload,
@@ -26,7 +24,7 @@ pub(crate) fn assert_valid_and_balanced(
     rules: Rules,
     tolerance: Tolerance,
 ) {
-    let caps = Caps::new(topology, mapping.digits(), rules);
+    let caps = Caps::new(topology, mapping.digits(), rules).judging(mapping);
     for base in mapping.digits().bases() {
         if let Err(fault) = judge_base(mapping, &caps, base) {
             let row = mapping.services_of(base).join(" ");
@@ -43,6 +41,7 @@ pub(crate) fn count_invalid(mapping: &PrefixMapping, topology: &Topology, rules:
 }
 
 pub(crate) fn count_invalid_by(mapping: &PrefixMapping, caps: &Caps<'_>) -> usize {
+    let caps = &caps.clone().judging(mapping);
     mapping.digits().bases().filter(|&base| judge_base(mapping, caps, base).is_err()).count()
 }
 
@@ -56,12 +55,7 @@ pub(crate) fn judge_base(
     if replicas != usize::from(caps.rules.replicas()) {
         return Err(format!("has {replicas} replicas"));
     }
-    judge_row(mapping.services_of(base), caps)?;
-    let services = mapping.services_of(base).filter_map(|name| domains::find(caps.topology, name));
-    if caps.floors.is_missed(&services.collect_vec(), caps.topology) {
-        return Err("misses a floor".to_owned());
-    }
-    Ok(())
+    judge_row(mapping.services_of(base), caps)
 }
 
 /// Checks a base with these names against all rules except the number of replicas.
@@ -95,9 +89,6 @@ pub(crate) fn judge_services(services: &[&Service], caps: &Caps<'_>) -> Result<(
                 return Err(format!("has {replicas} replicas in one {level}, not {cap} or fewer"));
             }
         }
-    }
-    if caps.floors.is_exceeded(services, caps.topology) {
-        return Err("exceeds a bare cap".to_owned());
     }
     Ok(())
 }

@@ -7,14 +7,16 @@ mod task;
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use meta0::{Base, PrefixMapping, Rules, Service, Tolerance, Topology};
+use meta0::proof::Goal;
+use meta0::{Base, Plan, PrefixMapping, Rules, Service, Tolerance, Topology};
 
 use self::task::{Costs, FurtherCap, NO_FURTHER_CAP, Task};
 use crate::bands::{self, Bands, Distance};
-use crate::judge::{self, Caps, Floors, Rule, Standing};
-use crate::{domains, notation};
+use crate::judge::{self, Caps, Rule, Standing};
+use crate::judges::excess;
+use crate::{default_caps, domains, notation};
 
-/// Within the maximum loads, a rebalance minimizes these three in this order: each cost outweighs
+/// Within the maximum loads, a rebalance minimizes the excess, and then these three: each cost outweighs
 /// any sum of the next one.
 const REBALANCE_COSTS: Costs =
     Costs { service_distance: 1 << 40, domain_distance: 1 << 20, moves: 1 };
@@ -25,6 +27,9 @@ const DECOMMISSION_COSTS: Costs = Costs { service_distance: 1, domain_distance: 
 /// The best result of a rebalance.
 #[derive(Debug, Clone)]
 pub(crate) struct Least {
+    pub(crate) excess: usize,
+    /// The default caps.
+    pub(crate) bare: bands::BareCaps,
     pub(crate) distance: Distance,
     pub(crate) moves: u64,
     /// A mapping that has this distance after these moves.
@@ -112,52 +117,136 @@ struct Rebalance<'a> {
 }
 
 impl Rebalance<'_> {
+    /// A base without room for free has the shares of a plan with prices.
     fn solve(&self, mapping: &PrefixMapping, topology: &Topology) -> Option<Least> {
-        let least = self.solve_with(mapping, topology, false)?;
-        if least.overloads { self.solve_with(mapping, topology, true) } else { Some(least) }
+        let priced = bands::Kept::priced(true);
+        let least = self.solve_with(mapping, topology, priced)?;
+        if least.pays {
+            Some(least.least)
+        } else {
+            Some(self.solve_with(mapping, topology, bands::Kept::default()).unwrap_or(least).least)
+        }
     }
 
+    /// The flow always has prices. The `claims` only select the shares and the short bases.
     fn solve_with(
         &self,
         mapping: &PrefixMapping,
         topology: &Topology,
-        drops_floors: bool,
-    ) -> Option<Least> {
+        claims: bands::Kept,
+    ) -> Option<Priced> {
         let Restrictions { held, drained, held_bases } = self.restrictions;
         let topology = &domains::drained(topology, drained.iter().copied());
         let before = &mapping.resolve(topology);
         let held = addresses(topology, held);
-        let given = (self.rules, self.tolerance);
-        let mut kept = bands::Kept::rebalance(before, topology, given, &held, held_bases);
-        kept.drops_floors = drops_floors;
+        let kept =
+            claims.of_rebalance(before, topology, (self.rules, self.tolerance), &held, held_bases);
         let bands = Bands::keeping(topology, before.digits(), self.rules, self.tolerance, &kept)?;
-        let caps = Caps::keeping(topology, before.digits(), self.rules, [], &kept);
+        let caps = with_prices(topology, before, self.rules, &kept);
 
         // All other replicas are placed anew. A replica that returns to its service is no move.
         let keeps = |base: Base, name: &str| held_bases.contains(&base) || held.contains(name);
         let mut task = Task::new(before, &caps, keeps);
         task.open.retain(|index| !held.contains(topology.services()[index.index()].address()));
         task.further_cap = self.further_cap;
-        task.floors = Floors::new(topology, before.digits(), self.rules, &kept);
+        task.bare.clone_from(&caps.bare);
+        task.closed_at.clone_from(&kept.closed_at);
         for base_task in task.bases.iter_mut().filter(|task| !held_bases.contains(&task.base)) {
             let old = Standing::of(before.services_of(base_task.base).unique(), &caps);
-            let kept = Standing::of(base_task.kept.iter().copied(), &caps);
-            base_task.wanted = wanted_replicas(&old, &kept, self.rules);
+            let fixed = Standing::of(base_task.kept.iter().copied(), &caps);
+            base_task.wanted = match kept.short.get(&base_task.base) {
+                Some(short) => short - fixed.replicas,
+                None => wanted_replicas(&old, &fixed, self.rules),
+            };
             base_task.waived = (self.waived)(base_task.base);
         }
 
         let solution = task.solve(&bands, REBALANCE_COSTS);
         let after = solution.mapping;
-        let mut bases = before.digits().bases();
-        Some(Least {
+        let wanted: usize = task.bases.iter().map(|base| base.wanted).sum();
+        let mut bases = before.digits().bases().filter(|base| !kept.short.contains_key(base));
+        let least = Least {
+            excess: excess::of_mapping(&after, topology, &caps.bare),
+            bare: caps.bare.clone(),
             distance: bands.distance(&judge::loads(&after, topology)),
             moves: judge::moves_between(before, &after) as u64,
             lacks_replacement: bases.any(|base| lacks_replacement(base, before, &after, &caps)),
             overloads: solution.overloads,
             mapping: after,
-            kept,
-        })
+            kept: kept.clone(),
+        };
+        let pays = least.excess > excess::of_mapping(&task.kept(), topology, &caps.bare)
+            || solution.placed < wanted as u64;
+        Some(Priced { least, pays })
     }
+}
+
+struct Priced {
+    least: Least,
+    /// Whether a replica that may move pays a price, or has no room.
+    pays: bool,
+}
+
+/// The stated caps and the default ones, with the even caps of these shares.
+fn with_prices<'a>(
+    topology: &'a Topology,
+    mapping: &PrefixMapping,
+    rules: Rules,
+    kept: &bands::Kept,
+) -> Caps<'a> {
+    let mut priced = kept.clone();
+    priced.has_prices = true;
+    let mut caps = Caps::keeping(topology, mapping.digits(), rules, [], kept);
+    caps.bare = priced.bare_caps(topology, mapping.num_bases(), rules);
+    caps.rules = priced.in_force(topology, mapping.num_bases(), rules);
+    caps
+}
+
+/// The best result for the goal of a plan, with the shares and the short bases that it claims. `rules` are those
+/// that it was given.
+pub(crate) fn least_for(
+    plan: &Plan,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) -> Least {
+    let (held, drained) = (plan.held().collect_vec(), plan.drained().collect_vec());
+    let Some(Goal::Rebalance(options)) = plan.goal() else { panic!("no rebalance") };
+    let restrictions =
+        Restrictions { held: &held, drained: &drained, held_bases: options.get_hold_bases() };
+    let (tolerance, waived) = (options.get_tolerance(), &|_| BTreeSet::new());
+    let rebalance =
+        Rebalance { rules, tolerance, restrictions, waived, further_cap: NO_FURTHER_CAP };
+    rebalance
+        .solve_with(mapping, topology, bands::Kept::claims(plan))
+        .expect("the plan has shares")
+        .least
+}
+
+/// The most replicas up that the bases can have under the stated caps and the maximum loads, ascending. The bases with
+/// the fewest come first, and dead ones last. `stays` says which replicas can't move, and `most` limits each base.
+pub(crate) fn most_up(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+    stays: impl Fn(Base, &str) -> bool,
+    (is_open, most): (impl Fn(&Service) -> bool, impl Fn(Base) -> usize),
+) -> Vec<usize> {
+    let caps = Caps::new(topology, mapping.digits(), default_caps::without(topology, rules));
+    let mut task = Task::new(mapping, &caps, &stays);
+    task.open.retain(|&index| is_open(topology.service(index).unwrap()));
+    let up = |names: &mut dyn Iterator<Item = &str>| Standing::of(names, &caps).up;
+    let kept_up = task.bases.iter().map(|base| up(&mut base.kept.iter().copied())).collect_vec();
+    for base in &mut task.bases {
+        base.wanted = most(base.base).saturating_sub(base.kept.len());
+    }
+
+    let turn = |base: Base, got: usize| {
+        let (had, has) = (up(&mut mapping.services_of(base)), kept_up[base.index()] + got);
+        let turn = if has < had { 0 } else { has + 1 + if had == 0 { 100 } else { 0 } };
+        i64::try_from(turn).unwrap()
+    };
+    task.most_replicas(turn).iter().zip(&kept_up).map(|(got, kept)| got + kept).sorted().collect()
 }
 
 /// The number of replicas that a base needs in addition to its `kept` ones.
@@ -214,38 +303,80 @@ pub(crate) fn least_decommission(
     services: &[&str],
     bases: Option<&[Base]>,
 ) -> Option<DecommissionCost> {
+    let solve = |has_prices| {
+        let claims = bands::Kept::priced(has_prices);
+        let kept =
+            claims.of_decommission(mapping, topology, (rules, tolerance), (services, &[]), bases);
+        decommission_keeping(mapping, topology, (rules, tolerance), (services, &[], bases), &kept)
+    };
+    let (priced, pays, _) = solve(true)?;
+    Some(if pays { priced } else { solve(false).map_or(priced, |(free, ..)| free) })
+}
+
+/// The same for the goal of a plan, with the shares and the short bases that it claims. Returns the least excess
+/// and the default caps too.
+pub(crate) fn least_decommission_for(
+    plan: &Plan,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    rules: Rules,
+) -> (DecommissionCost, usize, bands::BareCaps) {
+    let Some(goal @ Goal::Decommission { services, options }) = plan.goal() else {
+        panic!("no decommission")
+    };
+    let (services, held) =
+        (services.iter().map(String::as_str).collect_vec(), plan.held().collect_vec());
+    let kept = bands::Kept::of(plan, mapping, topology, rules);
+    let remaining = &domains::drained(topology, plan.drained());
+    let names = (&services[..], &held[..], options.get_bases());
+    let (cost, _, excess) =
+        decommission_keeping(mapping, remaining, (rules, goal.tolerance()), names, &kept).unwrap();
+    (cost, excess, with_prices(remaining, mapping, rules, &kept).bare)
+}
+
+/// The cost with some shares, whether a freed replica pays a price, and the excess.
+fn decommission_keeping(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    (rules, tolerance): (Rules, Tolerance),
+    (services, held, bases): (&[&str], &[&str], Option<&[Base]>),
+    kept: &bands::Kept,
+) -> Option<(DecommissionCost, bool, usize)> {
     let before = &mapping.resolve(topology);
     let leaving = addresses(topology, services);
     let remaining = match bases {
         Some(_) => topology.clone(),
         None => domains::drained(topology, services.iter().copied()),
     };
-    let kept = &bands::Kept::decommission(mapping, topology, (rules, tolerance), services, bases);
     let bands = Bands::keeping(&remaining, before.digits(), rules, tolerance, kept)?;
-    let caps = Caps::keeping(&remaining, before.digits(), rules, [], kept);
+    let caps = with_prices(&remaining, before, rules, kept);
 
     let is_selected = |base: Base| bases.is_none_or(|bases| bases.contains(&base));
     let keeps = |base: Base, name: &str| !leaving.contains(name) || !is_selected(base);
     let mut task = Task::new(before, &caps, keeps);
-    task.open.retain(|index| !leaving.contains(topology.services()[index.index()].address()));
+    task.bare.clone_from(&caps.bare);
+    task.open.retain(|&index| {
+        let service = topology.service(index).unwrap();
+        !leaving.contains(service.address())
+            && !held.contains(&service.address())
+            && !domains::is_closed(service)
+    });
     let mut moves = 0;
     for base_task in &mut task.bases {
         let replicas = before.services_of(base_task.base).unique().count();
-        base_task.wanted = replicas - base_task.kept.len();
+        let replicas = kept.short.get(&base_task.base).copied().unwrap_or(replicas);
+        base_task.wanted = replicas.saturating_sub(base_task.kept.len());
         moves += base_task.wanted as u64;
     }
 
-    task.floors = Floors::new(&remaining, before.digits(), rules, kept);
-    let mut solution = task.solve(&bands, DECOMMISSION_COSTS);
-    if solution.overloads {
-        task.floors = Floors::default();
-        solution = task.solve(&bands, DECOMMISSION_COSTS);
-    }
+    let solution = task.solve(&bands, DECOMMISSION_COSTS);
     if solution.placed < moves || solution.overloads {
         return None;
     }
+    let excess = excess::of_mapping(&solution.mapping, &remaining, &caps.bare);
     let distance = bands.distance(&judge::loads(&solution.mapping, &remaining));
-    Some(DecommissionCost { moves, service_distance: distance.services })
+    let pays = excess > excess::of_mapping(&task.kept(), &remaining, &caps.bare);
+    Some((DecommissionCost { moves, service_distance: distance.services }, pays, excess))
 }
 
 /// Replaces each ID by the address of its service. Unknown names stay.

@@ -9,8 +9,7 @@
 //! service costs a move if the service is new to the base. The arcs of the second line carry loads,
 //! and cost their distance from the bands.
 //!
-//! A floor is a further arc from the base to its vertex in this domain. Its replicas take room in all domains
-//! around it, whether they flow or not.
+//! Each replica above a default cap has an arc of its own, which costs its price.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,13 +17,15 @@ use meta0::parts::ServiceIndex;
 use meta0::reports::Band;
 use meta0::{Base, Level, PrefixMapping, Service, Topology};
 
-use crate::bands::Bands;
+use crate::bands::{Bands, BareCaps};
 use crate::domains;
-use crate::judge::{self, Caps, Floors, Rule};
+use crate::judge::{self, Caps, Rule};
 use crate::judges::flow::Network;
 
 /// The cost of each replica above a maximum load. It outweighs all [`Costs`].
-const OVERLOAD_COST: i64 = 1 << 50;
+const OVERLOAD_COST: i128 = 1 << 90;
+/// The cost of one unit of excess. It outweighs all [`Costs`].
+const EXCESS_COST: i128 = 1 << 64;
 /// The room of an arc without a limit.
 const UNLIMITED: u64 = u32::MAX as u64;
 
@@ -51,9 +52,11 @@ pub(super) struct Task<'a> {
     topology: &'a Topology,
     caps: &'a Caps<'a>,
     pub(super) further_cap: FurtherCap<'a>,
-    /// They bind each base that has room for its replicas under them.
-    pub(super) floors: Floors,
-    /// The services that may take replicas.
+    /// The default caps, which a base may exceed at a price.
+    pub(super) bare: BareCaps,
+    /// The loads that closed services may not exceed, by address.
+    pub(super) closed_at: BTreeMap<String, usize>,
+    /// The services that may take replicas. A closed one takes only those that it had.
     pub(super) open: Vec<ServiceIndex>,
     pub(super) bases: Vec<BaseTask<'a>>,
 }
@@ -109,7 +112,8 @@ impl<'a> Task<'a> {
             topology,
             caps,
             further_cap: NO_FURTHER_CAP,
-            floors: Floors::default(),
+            bare: BareCaps::new(),
+            closed_at: BTreeMap::new(),
             open,
             bases,
         }
@@ -122,16 +126,10 @@ impl<'a> Task<'a> {
         let sink = network.vertex();
         let service_vertices = self.add_loads(&mut network, sink, bands, costs);
         let mut placements = Vec::new();
-        let no_floors = Floors::default();
         for base in &self.bases {
-            let floors = if self.has_room_under_floors(base) { &self.floors } else { &no_floors };
-            placements.push(self.add_base(
-                &mut network,
-                source,
-                &service_vertices,
-                (base, floors),
-                costs,
-            ));
+            let vertex = network.vertex();
+            network.arc(source, vertex, base.wanted as u64, 0);
+            placements.push(self.add_base(&mut network, vertex, &service_vertices, base, costs));
         }
 
         let placed = network.send(source, sink);
@@ -147,45 +145,35 @@ impl<'a> Task<'a> {
         Solution { mapping, placed, overloads }
     }
 
-    fn has_room_under_floors(&self, base: &BaseTask<'_>) -> bool {
-        if self.floors.caps.is_empty() && self.floors.floors.is_empty() {
-            return true;
-        }
-        let mut network = Network::default();
-        let [source, sink] = [(); 2].map(|()| network.vertex());
-        let sinks = vec![sink; self.topology.services().len()];
-        let free = Costs { service_distance: 0, domain_distance: 0, moves: 0 };
-        let strict = BaseTask { waived: BTreeSet::new(), ..base.clone() };
-        let task = Task {
-            further_cap: NO_FURTHER_CAP,
-            floors: Floors::default(),
-            open: self.open.clone(),
-            bases: Vec::new(),
-            ..*self
-        };
-        task.add_base(&mut network, source, &sinks, (&strict, &self.floors), free);
-        network.send(source, sink) == base.wanted as u64
+    /// The replicas that must stay.
+    pub(super) fn kept(&self) -> PrefixMapping {
+        let rows = self.bases.iter().map(|base| (base.base, base.kept.clone()));
+        PrefixMapping::from_rows(self.mapping.digits(), rows).unwrap()
     }
 
-    /// The kept replicas of a base in a domain, with those that it lacks for the floors in it: first without
-    /// its own floor, and then with it.
-    fn needed(
-        &self,
-        kept: &[ServiceIndex],
-        floors: &Floors,
-        level: Level,
-        domain: usize,
-    ) -> [usize; 2] {
-        let inner = match Level::ALL.get(level.index() + 1) {
-            Some(&finer) if !floors.floors.is_empty() => {
-                let members = self.topology.members(&self.topology.domains(level)[domain]);
-                let parts: BTreeSet<_> =
-                    members.iter().map(|&member| self.domain(finer, member)).collect();
-                parts.into_iter().map(|part| self.needed(kept, floors, finer, part)[1]).sum()
-            }
-            _ => self.count_in(kept, level, domain),
-        };
-        [inner, inner.max(floors.floors.get(&(level, domain)).copied().unwrap_or(0))]
+    /// The number of replicas that each base gets within the maximum loads, if each costs its `turn`: an argument is
+    /// the number that the base has got before.
+    pub(super) fn most_replicas(&self, turn: impl Fn(Base, usize) -> i64) -> Vec<usize> {
+        let mut network = Network::default();
+        let [source, sink] = [(); 2].map(|()| network.vertex());
+        let mut service_vertices = Vec::new();
+        for (service, kept) in self.topology.services().iter().zip(self.kept_loads()) {
+            let vertex = network.vertex();
+            let max_load = service.max_load().map_or(UNLIMITED, |max_load| max_load.get().into());
+            network.arc(vertex, sink, max_load.saturating_sub(kept), 0);
+            service_vertices.push(vertex);
+        }
+
+        let free = Costs { service_distance: 0, domain_distance: 0, moves: 0 };
+        let mut arcs = Vec::new();
+        for base in &self.bases {
+            let vertex = network.vertex();
+            let arc = |got| network.arc(source, vertex, 1, turn(base.base, got));
+            arcs.push((0..base.wanted).map(arc).collect::<Vec<_>>());
+            self.add_base(&mut network, vertex, &service_vertices, base, free);
+        }
+        network.send(source, sink);
+        arcs.iter().map(|arcs| arcs.iter().filter(|&&arc| network.flow(arc) > 0).count()).collect()
     }
 
     /// Connects each service to the sink through its domains. Returns the vertex of each service.
@@ -213,10 +201,12 @@ impl<'a> Task<'a> {
 
         let mut vertices = Vec::new();
         for (index, service) in self.topology.services().iter().enumerate() {
+            let max_load = service.max_load().map(|max_load| max_load.get().into());
+            let closed_at = self.closed_at.get(service.address()).map(|&load| load as u64);
             let load = Load {
                 band: bands.services[index],
                 kept: kept_loads[index],
-                maximum: service.max_load().map(|max_load| max_load.get().into()),
+                maximum: max_load.into_iter().chain(closed_at).min(),
                 cost: costs.service_distance,
             };
             vertices.push(load.add_below(network, parents[index]));
@@ -224,53 +214,38 @@ impl<'a> Task<'a> {
         vertices
     }
 
-    /// Connects the source to each open service, through the vertices of a base in its domains.
+    /// Connects the vertex of a base to each open service, through its vertices in the domains.
     fn add_base(
         &self,
         network: &mut Network,
-        source: usize,
+        base_vertex: usize,
         service_vertices: &[usize],
-        (base, floors): (&BaseTask<'_>, &Floors),
+        base: &BaseTask<'_>,
         costs: Costs,
     ) -> Vec<Placement> {
-        if base.wanted == 0 {
-            return Vec::new();
-        }
-        let base_vertex = network.vertex();
-        network.arc(source, base_vertex, base.wanted as u64, 0);
-
         let kept = indices(self.topology, base.kept.iter().copied());
-        let sites = 0..self.topology.domains(Level::Site).len();
-        let needed: usize =
-            sites.map(|site| self.needed(&kept, floors, Level::Site, site)[1]).sum();
-        let unreserved = usize::from(self.caps.rules.replicas()).saturating_sub(needed);
-        let root = network.vertex();
-        network.arc(
-            base_vertex,
-            root,
-            if floors.floors.is_empty() { UNLIMITED } else { unreserved as u64 },
-            0,
-        );
-
         let mut domain_vertices = BTreeMap::new();
         let mut placements = Vec::new();
-        'services: for &service in &self.open {
-            let mut parent = root;
+        for &service in self.open.iter().filter(|_| base.wanted > 0) {
+            let is_own = base.holders.contains(&service);
+            if !is_own && domains::is_closed(self.service(service)) {
+                continue;
+            }
+            let mut parent = base_vertex;
             for level in Level::ALL {
                 let domain = self.domain(level, service);
-                let vertex = domain_vertices.entry((level, domain)).or_insert_with(|| {
-                    let bare_cap = floors.caps.get(&(level, domain)).copied().unwrap_or(usize::MAX);
-                    let [inner, needed] = self.needed(&kept, floors, level, domain);
-                    let free = self.cap(base, level, service).min(bare_cap).checked_sub(needed)?;
+                parent = *domain_vertices.entry((level, domain)).or_insert_with(|| {
                     let vertex = network.vertex();
-                    network.arc(parent, vertex, free as u64, 0);
-                    network.arc(base_vertex, vertex, (needed - inner) as u64, 0);
-                    Some(vertex)
+                    let first = self.count_in(&kept, level, domain) + 1;
+                    for replica in first..=self.cap(base, level, service).min(first + base.wanted) {
+                        let price =
+                            self.bare.get(&level).map_or(0, |&cap| replica.saturating_sub(cap));
+                        network.arc(parent, vertex, 1, EXCESS_COST * price as i128);
+                    }
+                    vertex
                 });
-                let Some(vertex) = *vertex else { continue 'services };
-                parent = vertex;
             }
-            let cost = if base.holders.contains(&service) { 0 } else { costs.moves };
+            let cost = if is_own { 0 } else { costs.moves };
             let arc = network.arc(parent, service_vertices[service.index()], 1, cost);
             placements.push(Placement { service, arc });
         }
@@ -345,8 +320,9 @@ impl Load {
     /// Adds a vertex for the load, and returns it. Parallel arcs of rising cost lead to `parent`.
     fn add_below(&self, network: &mut Network, parent: usize) -> usize {
         let Self { band, kept, maximum, cost } = *self;
+        let cost = i128::from(cost);
         let vertex = network.vertex();
-        let mut add_arc = |room: u64, cost: i64| {
+        let mut add_arc = |room: u64, cost: i128| {
             if room > 0 {
                 network.arc(vertex, parent, room, cost);
             }

@@ -7,6 +7,7 @@ use meta0::{Domain, Level, PrefixMapping, Topology};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
+use crate::bands::Kept;
 use crate::figures;
 use crate::instance::{Instance, Size, for_all, instances, satisfiable};
 use crate::notation::{self, digits, rebalancing, topology};
@@ -56,8 +57,8 @@ fn no_certificate_proves_more_than_the_optimum() {
             let goal = plan.goal().unwrap();
 
             let optimum = plan.certificate().unwrap().lower_bound(mapping, topology, goal).unwrap();
-            // If loads may miss their bands, the bound of a certificate includes penalties for them.
-            if !goal.may_miss_bands() {
+            // The bound of a certificate includes the penalties for missed bands, and the price of the excess.
+            if !goal.may_miss_bands() && !Kept::claims(&plan).has_prices {
                 assert_eq!(Some(optimum), plan.lower_bound().map(|bound| bound as i128));
             }
 

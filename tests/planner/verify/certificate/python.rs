@@ -43,14 +43,14 @@ pub(super) struct Case {
 }
 
 /// A folder with three files for each case: the services, the mapping and the plan.
-pub(super) struct Cases {
+pub(crate) struct Cases {
     folder: PathBuf,
     pub(super) all: Vec<Case>,
 }
 
 impl Cases {
     /// Starts with an empty folder of this name.
-    pub(super) fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("certificate").join(name);
         _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(&folder).unwrap();
@@ -62,7 +62,7 @@ impl Cases {
     }
 
     /// Writes the files of a case, and runs the crate's verifier on it.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         name: String,
         topology: &Topology,
@@ -83,7 +83,7 @@ impl Cases {
 
     /// Panics unless both verifiers accept the same plans. Returns the number of these plans.
     #[track_caller]
-    pub(super) fn assert_verifiers_agree(&self) -> usize {
+    pub(crate) fn assert_verifiers_agree(&self) -> usize {
         let output = self.run_driver();
         assert_eq!(output.lines().count(), self.all.len());
 

@@ -6,7 +6,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::{RulesFile, Setup};
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
-use meta0::review::{Concern, Mistake, Review, Wish};
+use meta0::review::{Mistake, Review, Wish};
 use meta0::run::Preview;
 use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, RulesInForce, Topology};
 use serde::Serialize;
@@ -172,7 +172,7 @@ impl CheckArgs {
         files.commit()?;
         let exposed =
             exposure_line(assessment.subject.check).filter(|_| self.counts(Finding::Rules));
-        let status = || plugin_status(assessment, self.counts(Finding::Loads), exposed.clone());
+        let status = || plugin_status(assessment, exposed.clone());
         let verdict = match self.format {
             MonitorFormat::Prometheus => {
                 metrics(assessment, &status(), is_running).print(assessment.verdict, to_stderr)?
@@ -433,7 +433,7 @@ fn exposure_line(check: &CheckReport) -> Option<String> {
             .join(",")
     };
     Some(format!(
-        "{} the default cap {}, since maximum loads or put locks leave too little room. Add room, or state \
+        "{} the default cap {}, since maximum loads or closed services leave too little room. Add room, or state \
          the less safe --at-most {} and rebalance",
         agree(bases, "base exceeds", "bases exceed"),
         caps(RulesInForce::bare_cap),
@@ -442,11 +442,7 @@ fn exposure_line(check: &CheckReport) -> Option<String> {
 }
 
 /// Decides for both monitors whether they alert.
-fn plugin_status(
-    assessment: &Assessment<'_>,
-    watches_loads: bool,
-    exposed: Option<String>,
-) -> PluginStatus {
+fn plugin_status(assessment: &Assessment<'_>, exposed: Option<String>) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let figures = format!(
@@ -460,8 +456,7 @@ fn plugin_status(
     lines.extend(hints.map(|hint| escaped(&hint.text)));
     let mut verdict = assessment.verdict;
     // A plugin has no `OK, BUT`, and nobody reads the text of an `OK`.
-    let lock = assessment.review.find(Concern::Lock).filter(|_| watches_loads);
-    for warning in exposed.into_iter().chain(lock.map(|lock| escaped(&lock.text))) {
+    if let Some(warning) = exposed {
         let place = if verdict.is_ok() { 0 } else { lines.len() };
         lines.insert(place, warning);
         verdict = verdict.failing();

@@ -161,9 +161,6 @@ impl Assessment<'_> {
 
     fn why_empty(&self, plan: &Plan) -> &'static str {
         if self.subject.check.is_clean() {
-            if self.review.find(Concern::Lock).is_some_and(|lock| lock.is_warning) {
-                return "no change is possible";
-            }
             let is_postponed = plan.shortfall().is_some();
             return if is_postponed { "no change is needed now" } else { "no change is needed" };
         }

@@ -9,14 +9,14 @@ use std::num::NonZeroU16;
 use meta0::input::Naming;
 use meta0::reports::{Spread, UsableSpace};
 use meta0::review::{Advice, Concern, Drawback, Relevance, Review};
-use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Service, Tolerance};
+use meta0::{Base, CheckReport, Digits, Level, Plan, PrefixMapping, Rules, Tolerance};
 use serde::Serialize;
 
 use crate::args::{RuleArgs, RulesSource};
 use crate::cluster::warnings::location_notes;
 use crate::failure::advice::Wording;
 use crate::live::stale::{down_meta0_note, stale_meta0_note};
-use crate::notes::holds::{lock_hints, stored_hold_hint};
+use crate::notes::holds::stored_hold_hint;
 use crate::notes::plan::{drawback_note, plain_note};
 use crate::notes::services::SINGLE_DOMAIN;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
@@ -275,7 +275,6 @@ impl<'a> Assessment<'a> {
                 Some(hint) => plain_note(drawback).hint(hint),
                 None => note,
             },
-            Concern::Lock => note.hints(lock_hints(drawback, review, rule_args)),
             Concern::Room => {
                 let choices = review.advice.iter().filter(|advice| advice.concern == Concern::Room);
                 plain_note(drawback)
@@ -401,10 +400,9 @@ impl<'a> Assessment<'a> {
         let Some(shortfall) = self.plan().and_then(Plan::shortfall) else { return Vec::new() };
         let mut lines = Vec::new();
         // A repair without enough room holds services too, and has its own warning.
-        let has_holds = !self.review.options.get_hold().is_empty()
-            || self.review.topology.services().iter().any(Service::is_put_locked);
+        let has_holds = !self.review.options.get_hold().is_empty();
         if has_holds && !shortfall.held.is_empty() {
-            let services = plural(shortfall.held.len(), "held or put-locked service");
+            let services = plural(shortfall.held.len(), "held service");
             let names = first_n(3, shortfall.held.iter());
             lines.push(format!("no replica can leave or join {services} ({names})"));
         }
