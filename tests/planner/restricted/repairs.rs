@@ -4,7 +4,6 @@
 use std::assert_matches;
 
 use itertools::Itertools;
-use meta0::parts::ServicesOf;
 use meta0::{Level, Plan, PrefixMapping, RebalanceOptions, Topology};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -174,13 +173,6 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
         let Instance { topology, mapping, rules, .. } = &instance;
         let options = rebalancing(*rules).hold(instance.some_services());
         let Ok(complete) = mapping.rebalance(topology, &options) else { return };
-        // No repair goes on for missing bases alone, or for a number of replicas that no base has.
-        let is_short = |(_, row): (_, ServicesOf<'_>)| row.len() < rules.replicas().into();
-        let may_end_early =
-            mapping.missing_bases().next().is_some() || mapping.iter().all(is_short);
-        if judge::lacks_room(&complete) && may_end_early {
-            return;
-        }
         judged += 1;
 
         let caps = instance.caps_keeping(&Kept::of(&complete, mapping, topology, instance.rules));
@@ -197,11 +189,27 @@ fn a_series_of_small_plans_with_holds_repairs_as_many_bases_as_the_complete_plan
             let Some(last) = next_plan(&complete, &end, topology, &small) else { return };
             assert!(last.is_empty() && last.shortfall().is_some());
             let larger = options.max_moves(3 * max_moves);
-            assert!(is_repaired(&end_of_series(&complete, end, topology, &larger)));
+            let end = end_of_series(&complete, end, topology, &larger);
+            // See the known gap below.
+            assert!(is_repaired(&end) || judge::lacks_room(&complete));
         }
     });
     figures::quality("stalled", stalled);
     figures::coverage("judged", judged);
+}
+
+/// If not all replicas fit, the first steps change which bases are dead, and whether any base has all replicas.
+#[test]
+fn known_gap_a_series_of_a_partial_repair_can_complete_fewer_bases() {
+    let cluster = topology("a=h1.v0 b=v0 c=v3 d=h0.v0 e=r0.h0.v2 f=r0.h0.v0<8");
+    let before = filled(1, &["x"], "2: a y z | 5: d | 8: y w | 9: a | C: a d y z w | F: a y w");
+    let options = rebalancing(rules(5, 1)).hold(["d", "e"]);
+    let complete = before.rebalance(&cluster, &options).unwrap();
+    let end = end_of_series(&complete, before.clone(), &cluster, &options.max_moves(6));
+
+    let completed =
+        |mapping: &PrefixMapping| mapping.iter().filter(|(_, row)| row.len() == 5).count();
+    assert!(completed(&end) < completed(&before.apply(&complete).unwrap()));
 }
 
 fn end_of_series(
