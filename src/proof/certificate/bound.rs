@@ -9,8 +9,9 @@ use std::iter;
 
 use super::Potentials;
 use super::greedy::{Greedy, MinTerm};
+use super::roles::Role;
 use super::savings::Savings;
-use super::terms::{Counts, Node, Replicas, Role, Terms};
+use super::terms::{Counts, Node, Replicas, Terms};
 use super::waiver::Waivers;
 use crate::mapping::{NameLoads, distinct};
 use crate::placement::Band;
@@ -18,6 +19,9 @@ use crate::util::MappingIndex;
 
 /// The number of values that a cell of a table can have.
 const CELL_VALUES: usize = 1 << 16;
+
+/// The maximum number of rows whose terms are remembered. Only those of small clusters repeat.
+const MAX_ROWS: usize = 1 << 13;
 
 /// Totals over bases.
 #[derive(Debug, PartialEq, Eq)]
@@ -57,7 +61,7 @@ impl Terms<'_> {
         {
             return base_terms + node_terms;
         }
-        self.base_totals(&mut greedy, &potentials.services).cost + node_terms
+        self.base_totals(&mut greedy, potentials).cost + node_terms
     }
 
     /// The lower bound on the moves plus the penalty for loads outside their bands.
@@ -65,9 +69,9 @@ impl Terms<'_> {
         let bases = if !self.is_plain() {
             self.priced_totals(potentials)
         } else if self.roles.is_decommission {
-            self.decommission_totals(greedy)
+            self.decommission_totals(greedy, potentials)
         } else {
-            self.base_totals(greedy, &potentials.services)
+            self.base_totals(greedy, potentials)
         };
         let placed = i64::try_from(bases.placed).expect("a table has room for 2^28 replicas");
         let node_terms = self.node_terms_with_penalty(potentials, &bases.fixed_loads, placed);
@@ -82,7 +86,7 @@ impl Terms<'_> {
             return self.priced_totals(&zeros).placed;
         }
         let mut greedy = Greedy::new(&self.caps, &self.roles.open, &zeros.services);
-        self.decommission_totals(&mut greedy).placed
+        self.decommission_totals(&mut greedy, &zeros).placed
     }
 
     /// A lower bound on the sum of the terms of the bases, computed from loads alone.
@@ -143,7 +147,7 @@ impl Terms<'_> {
 
     /// The totals of all bases. [`Savings`] finds the minimum of most bases, and the greedy choice
     /// that of the others.
-    pub(super) fn base_totals(&self, greedy: &mut Greedy<'_>, prices: &[i64]) -> Totals {
+    pub(super) fn base_totals(&self, greedy: &mut Greedy<'_>, potentials: &Potentials) -> Totals {
         let mut totals = self.zero_totals();
         let remaining = match Savings::new(greedy, &self.names, self.replicas) {
             Some(mut savings) => {
@@ -155,7 +159,7 @@ impl Terms<'_> {
             }
             None => (0..self.mapping.num_bases()).collect(),
         };
-        self.add_greedily(&mut totals, greedy, prices, remaining);
+        self.add_greedily(&mut totals, greedy, potentials, remaining);
         totals.fixed_loads = self.without_unavailable(totals.fixed_loads);
         totals
     }
@@ -165,10 +169,10 @@ impl Terms<'_> {
         &self,
         totals: &mut Totals,
         greedy: &mut Greedy<'_>,
-        prices: &[i64],
+        potentials: &Potentials,
         bases: impl IntoIterator<Item = usize>,
     ) {
-        let mut waivers = Waivers::new(self, prices);
+        let mut waivers = Waivers::new(self, potentials);
         // The choice of a waiver is slow, and small clusters have few different rows.
         let mut waived_by_row = HashMap::new();
         let mut replicas = Replicas::default();
@@ -181,8 +185,7 @@ impl Terms<'_> {
             if term.placed < to_place {
                 // The caps leave the base no room.
                 let choose = || waivers.choose(&replicas);
-                let waived = waived_by_row.entry(row).or_insert_with(choose);
-                term = MinTerm { cost: waived.cost, placed: waived.placed };
+                term = waived_by_row.entry(row).or_insert_with(choose).term;
             }
 
             totals.add(term);
@@ -192,13 +195,44 @@ impl Terms<'_> {
         }
     }
 
+    /// The totals of all bases, also with prices, short bases and closed services.
+    fn priced_totals(&self, potentials: &Potentials) -> Totals {
+        let mut waivers = Waivers::new(self, potentials);
+        let mut totals = self.zero_totals();
+        let mut replicas = Replicas::default();
+        let mut terms = HashMap::new();
+        for base in 0..self.mapping.num_bases() {
+            self.split(base, &mut replicas);
+            for place in &replicas.fixed {
+                totals.fixed_loads[place.index()] += 1;
+            }
+            if replicas.to_place == 0 {
+                continue;
+            }
+            let key = (self.mapping.row(base), replicas.wanted, self.is_short(base));
+            let term = terms.get(&key).copied().unwrap_or_else(|| {
+                let mut term = waivers.without_floors(&replicas, replicas.to_place);
+                if term.placed < replicas.to_place && !self.roles.is_decommission {
+                    term = waivers.choose(&replicas).term;
+                }
+                if terms.len() < MAX_ROWS {
+                    terms.insert(key, term);
+                }
+                term
+            });
+            totals.add(term);
+        }
+        totals.fixed_loads = self.without_unavailable(totals.fixed_loads);
+        totals
+    }
+
     /// The totals of no base.
     pub(super) fn zero_totals(&self) -> Totals {
         Totals { cost: 0, placed: 0, fixed_loads: vec![0; self.roles.open.len()] }
     }
 
     /// The totals of a decommission. Bases that lose no replica add only their loads.
-    fn decommission_totals(&self, greedy: &mut Greedy<'_>) -> Totals {
+    fn decommission_totals(&self, greedy: &mut Greedy<'_>, potentials: &Potentials) -> Totals {
         let is_leaving = self.names.role.iter().map(|&role| role == Role::Leaving);
         let NameLoads { mut loads, marked: affected } = self.mapping.name_loads(is_leaving);
 
@@ -224,7 +258,7 @@ impl Terms<'_> {
                 if term.placed == to_place {
                     return term;
                 }
-                let waivers = waivers.get_or_insert_with(|| Waivers::new(self, greedy.prices));
+                let waivers = waivers.get_or_insert_with(|| Waivers::new(self, potentials));
                 waivers.without_floors(&replicas, to_place)
             }));
         }

@@ -3,10 +3,11 @@
 //! The bound is for plans that leave fixed replicas where they are, and that place as many replicas
 //! as the rules allow. Any other plan could have fewer moves, so the bound says nothing about it.
 
-use super::EXCESS_WEIGHT;
 use super::greedy::Greedy;
-use super::terms::{NameRoles, Replicas, Role, Terms};
+use super::roles::{NameRoles, Role};
+use super::terms::{Replicas, Terms};
 use super::waiver::Waivers;
+use super::{EXCESS_WEIGHT, Potentials};
 use crate::cluster::{Base, RuleSet};
 use crate::mapping::{PrefixMapping, distinct};
 use crate::util::MappingIndex;
@@ -46,12 +47,12 @@ impl Terms<'_> {
             return Ok(0);
         }
         // Only the sizes of sets matter here, so any prices will do.
-        let prices = vec![0; self.roles.open.len()];
+        let zeros = Potentials::zeros(self.topology);
         let mut checker = Checker {
             terms: self,
-            greedy: Greedy::new(&self.caps, &self.roles.open, &prices),
-            without_offers: Greedy::new(&self.caps, &[], &prices),
-            waivers: Waivers::new(self, &prices),
+            greedy: Greedy::new(&self.caps, &self.roles.open, &zeros.services),
+            without_offers: Greedy::new(&self.caps, &[], &zeros.services),
+            waivers: Waivers::new(self, &zeros),
         };
 
         let mut loads = vec![0; self.roles.open.len()];
@@ -191,7 +192,7 @@ impl Checker<'_> {
         let waived = self.waivers.choose(before);
 
         let not_fixed = [&after.own[..], &after.leaving].concat();
-        if after.own.len() > waived.placed
+        if after.own.len() > waived.term.placed
             || !self.waivers.allows_all(before, waived.rules, &not_fixed)
         {
             return Err(WrongResult::Crowded { base });
@@ -200,7 +201,8 @@ impl Checker<'_> {
             return Err(WrongResult::Remains { base });
         }
 
-        let lacking_replicas = waived.placed + waived.stay - after.own.len() - after.counts.leaving;
+        let lacking_replicas =
+            waived.term.placed + waived.stay - after.own.len() - after.counts.leaving;
         // The base also keeps as many replicas up as it had, up to the wanted number.
         let not_fixed_up = not_fixed.iter().filter(|&&place| terms.is_up(place)).count();
         let min_up = before.counts.up.min(before.wanted);

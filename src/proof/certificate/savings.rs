@@ -26,7 +26,7 @@
 //! replica is down, since the base may then have to place more replicas than it lacks.
 
 use super::greedy::{Caps, Greedy};
-use super::terms::{NameRoles, Role};
+use super::roles::{NameRoles, Role};
 use crate::mapping::{PrefixMapping, by_width, map_row};
 use crate::util::{MappingIndex, Place};
 

@@ -144,10 +144,11 @@ proptest! {
         };
         let terms = Terms::new((&mapping, places), topology, &bounds, &goal).unwrap();
         prices.truncate(topology.services().len());
-        let mut greedy = Greedy::new(&terms.caps, &terms.roles.open, &prices);
-        let found = terms.base_totals(&mut greedy, &prices);
+        let potentials = Potentials { services: prices, ..Potentials::zeros(topology) };
+        let mut greedy = Greedy::new(&terms.caps, &terms.roles.open, &potentials.services);
+        let found = terms.base_totals(&mut greedy, &potentials);
         let mut expected = terms.zero_totals();
-        terms.add_greedily(&mut expected, &mut greedy, &prices, 0..mapping.num_bases());
+        terms.add_greedily(&mut expected, &mut greedy, &potentials, 0..mapping.num_bases());
         expected.fixed_loads = terms.without_unavailable(expected.fixed_loads);
         prop_assert_eq!(found, expected);
     }

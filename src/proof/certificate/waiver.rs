@@ -1,6 +1,6 @@
-//! Finds the result for a base that has no room for all its replicas because of held services.
+//! Finds the result for a base that may pay a price, or that held services leave no room for all its replicas.
 //!
-//! `docs/algorithm.md` says what such a base has to keep, and which rules it may *waive*. In the
+//! `docs/algorithm.md` says what a base without room has to keep, and which rules it may *waive*. In the
 //! domains of a waived rule, it can have as many replicas as it had, if this is more than the cap.
 //! The sets of services that are then possible form a laminar matroid, too, so a greedy choice
 //! finds the cheapest of the largest sets. If this set is too small, some replicas *stay* that
@@ -26,27 +26,42 @@
 //! - Cheaper services fill a domain around the service up to its cap. If the base has to keep this
 //!   cap, they leave no room for the service. Otherwise the base exceeded the cap, so the domain
 //!   has its own list. The same argument applies to that list.
+//!
+//! # Prices
+//!
+//! The k-th replica above a default cap costs k times [`EXCESS_WEIGHT`]. These costs are convex, and the domains
+//! are nested, so the cost of a set is M♮-convex (Murota 2003). The cheapest set of each size is then that of the
+//! size before, plus the service that adds the least. The lists stay complete, since services are substitutes: an own
+//! or fixed replica makes a base take no service that it would leave otherwise.
 
 use std::collections::BTreeMap;
 
-use super::greedy::{MinTerm, Priced};
+use super::greedy::MinTerm;
 use super::terms::{Replicas, Terms};
+use super::{EXCESS_WEIGHT, Potentials};
 use crate::cluster::{Level, RuleSet, Topology};
 use crate::placement::RuleCaps;
 use crate::util::Place;
+
+/// A service, and its cost for a base without the price of any excess.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Offer {
+    cost: i128,
+    place: Place,
+}
 
 /// Finds the results for one base after another.
 #[derive(Debug)]
 pub(super) struct Waivers<'a> {
     terms: &'a Terms<'a>,
-    prices: &'a [i64],
+    potentials: &'a Potentials,
     caps: &'a [RuleCaps],
     /// By level, the domain of each place.
     domains: [Vec<u16>; 4],
     /// The maximum number of replicas of a base.
     width: usize,
     /// The lists of the services that matter. Each is made when a base first needs it.
-    lists: BTreeMap<Scope, Vec<Priced>>,
+    lists: BTreeMap<Scope, Vec<Offer>>,
 }
 
 /// The part of the cluster that a list of services is for.
@@ -72,7 +87,7 @@ struct Case<'a> {
     /// The places of all its replicas.
     old_places: Vec<Place>,
     /// The services that it can place, the cheapest first.
-    offers: Vec<Priced>,
+    offers: Vec<Offer>,
     /// The known services that it should leave. Those that are up come first.
     leaving: Vec<Place>,
 }
@@ -80,10 +95,7 @@ struct Case<'a> {
 /// The result for a base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Waived {
-    /// Its minimum term.
-    pub(super) cost: i128,
-    /// The number of replicas that it places.
-    pub(super) placed: usize,
+    pub(super) term: MinTerm,
     /// The number of replicas that stay although they should leave.
     pub(super) stay: usize,
     /// The rules that it waives.
@@ -91,14 +103,14 @@ pub(super) struct Waived {
 }
 
 impl<'a> Waivers<'a> {
-    pub(super) fn new(terms: &'a Terms<'a>, prices: &'a [i64]) -> Self {
+    pub(super) fn new(terms: &'a Terms<'a>, potentials: &'a Potentials) -> Self {
         Self {
             caps: terms.by_rule,
             domains: Level::ALL.map(|level| domains(terms.topology, level)),
             width: terms.replicas.max(terms.mapping.width()),
             lists: BTreeMap::new(),
             terms,
-            prices,
+            potentials,
         }
     }
 
@@ -113,7 +125,7 @@ impl<'a> Waivers<'a> {
         let broken_by_fixed = self.broken_by(&before.fixed);
         let broken_rules = |waived: &Waived| {
             let broken_caps = waived.rules.or(broken_by_fixed).len() as usize;
-            let replicas = before.counts.fixed + waived.placed + waived.stay;
+            let replicas = before.counts.fixed + waived.term.placed + waived.stay;
             let wrong_count = usize::from(replicas != before.wanted);
             broken_caps + waived.stay + wrong_count
         };
@@ -126,27 +138,44 @@ impl<'a> Waivers<'a> {
         results.min_by_key(broken_rules).expect("a base may stay as it is")
     }
 
-    /// The minimum term of a base that keeps all rules, but no floors or bare caps.
+    /// The minimum term of a base that keeps all rules, but no floors.
     pub(super) fn without_floors(&mut self, before: &Replicas, to_place: usize) -> MinTerm {
         let offers = self.offers(before, &[]);
-        self.take_offers(&mut before.fixed.clone(), &offers, to_place, (RuleSet::default(), &[]))
+        let fits = |taken: &[Place], place| self.allows(taken, place, RuleSet::default(), &[]);
+        self.take_offers(&mut before.fixed.clone(), &offers, to_place, fits)
     }
 
-    /// Adds up to `to_place` offers to the services `taken`, under a waiver and for these old places.
+    /// Adds up to `to_place` offers to the services `taken`, each time the one that fits and adds the least.
     fn take_offers(
         &self,
         taken: &mut Vec<Place>,
-        offers: &[Priced],
+        mut offers: &[Offer],
         to_place: usize,
-        (rules, old_places): (RuleSet, &[Place]),
+        fits: impl Fn(&[Place], Place) -> bool,
     ) -> MinTerm {
         let mut term = MinTerm { cost: 0, placed: 0 };
-        for offer in offers {
-            if term.placed < to_place && self.allows(taken, offer.place, rules, old_places) {
-                taken.push(offer.place);
-                term.placed += 1;
-                term.cost += i128::from(offer.cost);
+        while term.placed < to_place
+            && let Some(first) = offers.iter().position(|offer| fits(taken, offer.place))
+        {
+            let priced = |&Offer { cost, place }| {
+                let cost = cost + EXCESS_WEIGHT * self.price(taken, place) as i128;
+                Offer { cost, place }
+            };
+            offers = &offers[first..];
+            let mut best = priced(&offers[0]);
+            for offer in &offers[1..] {
+                // The offers ascend, and no price is negative.
+                if offer.cost >= best.cost {
+                    break;
+                }
+                let rival = priced(offer);
+                if rival < best && fits(taken, offer.place) {
+                    best = rival;
+                }
             }
+            taken.push(best.place);
+            term.placed += 1;
+            term.cost += best.cost;
         }
         term
     }
@@ -155,16 +184,16 @@ impl<'a> Waivers<'a> {
     fn try_waiving(&self, case: &Case<'_>, rules: RuleSet) -> Option<Waived> {
         let before = case.before;
         let mut taken = before.fixed.clone();
-        let MinTerm { cost, placed } =
-            self.take_offers(&mut taken, &case.offers, before.to_place, (rules, &case.old_places));
+        let fits = |taken: &[Place], place| self.allows(taken, place, rules, &case.old_places);
+        let term = self.take_offers(&mut taken, &case.offers, before.to_place, fits);
 
         // The base must not fall below these numbers. Placed replicas count for both, since they
         // are up.
         let counts = before.counts;
         let min_replicas = counts.all.min(before.wanted);
         let min_up = counts.least_up(before.wanted);
-        let mut lacking_up = min_up.saturating_sub(counts.fixed_up + placed);
-        let stay = min_replicas.saturating_sub(counts.fixed + placed).max(lacking_up);
+        let mut lacking_up = min_up.saturating_sub(counts.fixed_up + term.placed);
+        let stay = min_replicas.saturating_sub(counts.fixed + term.placed).max(lacking_up);
 
         // Replicas that should leave make up the difference.
         let mut lacking = stay;
@@ -182,7 +211,7 @@ impl<'a> Waivers<'a> {
         if lacking_up > 0 || lacking > unknown {
             return None;
         }
-        Some(Waived { cost, placed, stay, rules })
+        Some(Waived { term, stay, rules })
     }
 
     /// Whether a base that waives some rules can have these services with its fixed ones.
@@ -201,30 +230,14 @@ impl<'a> Waivers<'a> {
     /// Whether a base with the services `taken` can have one more. Under a waived rule, a domain
     /// can have as many replicas as it has in `old_places`.
     fn allows(&self, taken: &[Place], place: Place, waived: RuleSet, old_places: &[Place]) -> bool {
-        if taken.contains(&place) {
-            return false;
-        }
-        self.caps.iter().all(|caps| self.has_room(caps, taken, place, (waived, old_places)))
-    }
-
-    /// The same for the caps of one rule at one level.
-    pub(super) fn has_room(
-        &self,
-        caps: &RuleCaps,
-        taken: &[Place],
-        place: Place,
-        (waived, old_places): (RuleSet, &[Place]),
-    ) -> bool {
-        let mut cap = self.cap_around(caps, place);
-        if waived.has(caps.rule) {
-            cap = cap.max(self.count_around(old_places, place, caps.level));
-        }
-        self.count_around(taken, place, caps.level) < cap
-    }
-
-    /// The index of the domain around a place.
-    pub(super) fn domain(&self, level: Level, place: Place) -> usize {
-        self.domains[level.index()][place.index()].into()
+        let has_room = |caps: &RuleCaps| {
+            let mut cap = self.cap_around(caps, place);
+            if waived.has(caps.rule) {
+                cap = cap.max(self.count_around(old_places, place, caps.level));
+            }
+            self.count_around(taken, place, caps.level) < cap
+        };
+        !taken.contains(&place) && self.caps.iter().all(has_room)
     }
 
     /// The price of one more replica at a place, for a base with the services `taken`.
@@ -260,9 +273,9 @@ impl<'a> Waivers<'a> {
     }
 
     /// The services that the base can place, the cheapest first: its own, and those in the lists.
-    fn offers(&mut self, before: &Replicas, old_places: &[Place]) -> Vec<Priced> {
-        let priced = |&place: &Place| Priced { cost: -self.prices[place.index()], place };
-        let mut offers: Vec<Priced> = before.own.iter().map(priced).collect();
+    fn offers(&mut self, before: &Replicas, old_places: &[Place]) -> Vec<Offer> {
+        let mut offers = Vec::with_capacity(before.own.len() + self.width);
+        offers.extend(before.own.iter().map(|&place| self.offer(place, 0)));
         for scope in self.scopes(old_places) {
             if !self.lists.contains_key(&scope) {
                 let list = self.make_list(scope);
@@ -292,7 +305,7 @@ impl<'a> Waivers<'a> {
 
     /// The services in a scope that the greedy choice takes first, with only the caps within this
     /// scope.
-    fn make_list(&self, scope: Scope) -> Vec<Priced> {
+    fn make_list(&self, scope: Scope) -> Vec<Offer> {
         let open = &self.terms.roles.open;
         let places = match scope {
             Scope::Cluster => 0..open.len(),
@@ -300,26 +313,27 @@ impl<'a> Waivers<'a> {
                 self.terms.topology.domains(level)[usize::from(index)].members()
             }
         };
-        let priced = |place| Priced { cost: 1 - self.prices[place], place: Place::new(place) };
-        let mut offers: Vec<Priced> = places.filter(|&place| open[place]).map(priced).collect();
+        let new = |place| self.offer(place, 1);
+        let mut offers: Vec<_> =
+            places.filter(|&place| open[place]).map(Place::new).map(new).collect();
         offers.sort_unstable();
 
-        let mut list = Vec::new();
-        let mut taken = Vec::new();
-        for offer in offers {
-            if taken.len() == self.width {
-                break;
-            }
+        let fits = |taken: &[Place], place| {
             let has_room = |caps: &RuleCaps| {
-                let replicas = self.count_around(&taken, offer.place, caps.level);
-                replicas < self.cap_around(caps, offer.place)
+                self.count_around(taken, place, caps.level) < self.cap_around(caps, place)
             };
-            if self.caps.iter().filter(|caps| scope.encloses(caps.level)).all(has_room) {
-                taken.push(offer.place);
-                list.push(offer);
-            }
-        }
-        list
+            let mut within = self.caps.iter().filter(|caps| scope.encloses(caps.level));
+            !taken.contains(&place) && within.all(has_room)
+        };
+        let mut taken = Vec::new();
+        self.take_offers(&mut taken, &offers, self.width, fits);
+        taken.into_iter().map(new).collect()
+    }
+
+    /// The offer of a service that costs a base so many moves.
+    fn offer(&self, place: Place, moves: i128) -> Offer {
+        let number = self.potentials.wide(|numbers| numbers.services[place.index()]);
+        Offer { cost: moves - number, place }
     }
 }
 
