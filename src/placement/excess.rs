@@ -3,7 +3,8 @@
 use super::in_force::RulesInForce;
 use super::share::Shares;
 use crate::cluster::{Level, Topology};
-use crate::mapping::{PrefixMapping, distinct};
+use crate::mapping::{PrefixMapping, distinct, with_rows};
+use crate::util::MappingIndex;
 
 /// How far the bases of a mapping exceed the [priced caps](RulesInForce::priced_caps).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -20,31 +21,43 @@ impl Excess {
     /// Counts the replicas on all known services.
     pub(crate) fn new(mapping: &PrefixMapping, topology: &Topology, rules: RulesInForce) -> Self {
         let (mapping, places) = mapping.located(topology);
-        let domains_of_names = |level| {
-            let domain_of = |&place| Some(topology.domain_at(level, topology.index_at(place)?));
-            places.iter().map(domain_of).collect::<Vec<_>>()
-        };
-        let levels: Vec<_> =
-            rules.priced_caps().map(|(level, cap)| (level, cap, domains_of_names(level))).collect();
-
         let mut excess = Self::default();
-        let mut domains = Vec::new();
-        for row in mapping.rows() {
-            let total_before = excess.total;
-            for (level, cap, by_name) in &levels {
-                domains.clear();
-                for domain in distinct(row).filter_map(|name| by_name[name.index()]) {
-                    domains.push(domain);
-                    let count =
-                        domains.iter().map(|&other| u16::from(other == domain)).sum::<u16>();
-                    excess.total += u64::from(count.saturating_sub(*cap));
-                    excess.most[level.index()] = excess.most[level.index()].max(count);
-                }
-            }
-            excess.bases += u64::from(excess.total > total_before);
+        let mut is_above = vec![false; mapping.num_bases()];
+        for (level, cap) in rules.priced_caps() {
+            let domain_of = |&place| Some(topology.domain_at(level, topology.index_at(place)?));
+            let domains: Vec<_> = places.iter().map(domain_of).collect();
+            let (total, most) =
+                with_rows!(mapping, rows => count(rows, &domains, cap, &mut is_above));
+            excess.total += total;
+            excess.most[level.index()] = most;
         }
+        excess.bases = is_above.into_iter().map(u64::from).sum();
         excess
     }
+}
+
+/// The excess above one cap, and the most replicas that a row has in a domain. `domains` is by name.
+fn count<'a>(
+    rows: impl Iterator<Item = &'a [MappingIndex]>,
+    domains: &[Option<usize>],
+    cap: u16,
+    is_above: &mut [bool],
+) -> (u64, u16) {
+    let (mut total, mut most) = (0, 0);
+    let mut counts = vec![0_u16; domains.iter().flatten().max().map_or(0, |last| last + 1)];
+    let domain_of = |name: MappingIndex| domains.get(name.index()).copied().flatten();
+    for (row, is_above) in rows.zip(is_above) {
+        for domain in distinct(row).filter_map(domain_of) {
+            counts[domain] += 1;
+            total += u64::from(counts[domain].saturating_sub(cap));
+            most = most.max(counts[domain]);
+            *is_above |= counts[domain] > cap;
+        }
+        for domain in row.iter().copied().filter_map(domain_of) {
+            counts[domain] = 0;
+        }
+    }
+    (total, most)
 }
 
 impl RulesInForce {
