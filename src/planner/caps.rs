@@ -64,6 +64,13 @@ impl CappedDomain {
         }
         count
     }
+
+    /// The excess that a replica in the domain adds to a row from which one at `leaving` is taken.
+    #[inline]
+    pub(crate) fn price(self, row: &[Place], leaving: Place) -> usize {
+        (self.count_in(row) + 1)
+            .saturating_sub(usize::from(self.cap) + usize::from(self.has(leaving)))
+    }
 }
 
 /// Domains that cover all places. Each place stores its domain, so a lookup needs no search.
@@ -194,16 +201,14 @@ impl Caps {
         flags
     }
 
-    /// The excess that a replica at `place` adds to a base with replicas at `others`.
-    pub(crate) fn price(
-        &self,
-        others: &(impl Iterator<Item = Place> + Clone),
-        place: Place,
-    ) -> usize {
-        let around = self.prices.iter().filter_map(|tier| tier.around(place));
-        around
-            .map(|domain| (domain.count(others.clone()) + 1).saturating_sub(domain.cap.into()))
-            .sum()
+    /// The excess that a replica at `place` adds to a row from which one at `leaving` is taken.
+    #[inline]
+    pub(crate) fn price(&self, row: &[Place], leaving: Place, place: Place) -> usize {
+        let mut price = 0;
+        for domain in self.prices.iter().filter_map(|tier| tier.around(place)) {
+            price += domain.price(row, leaving);
+        }
+        price
     }
 
     /// Whether a row has no more excess with a replica at `to` in place of the one at `from`.
@@ -215,8 +220,7 @@ impl Caps {
     #[cold]
     #[inline(never)]
     fn costs_no_more(&self, row: &[Place], from: Place, to: Place) -> bool {
-        let others = row.iter().copied().filter(|&place| place != from);
-        self.price(&others, to) <= self.price(&others, from)
+        self.price(row, from, to) <= self.price(row, from, from)
     }
 
     /// Whether a service is up. False for an unknown service.

@@ -105,25 +105,23 @@ impl FullDomains {
         self.remove_inner();
     }
 
-    /// Adds the domains in which a base with these services pays more than `price` for a further replica.
-    pub(crate) fn add_dearer(
-        &mut self,
-        held: &(impl Iterator<Item = Place> + Clone),
-        caps: &Caps,
-        price: usize,
-    ) {
-        for place in held.clone() {
+    /// Adds the domains in which a row pays more than `price` for a replica in place of `leaving`.
+    pub(crate) fn add_dearer(&mut self, row: &[Place], leaving: Place, caps: &Caps, price: usize) {
+        let known = self.intervals.len();
+        for &place in row.iter().filter(|&&place| place != leaving) {
             // A finer domain has the prices of those around it too.
             let mut sum = 0;
             for domain in caps.prices.iter().filter_map(|tier| tier.around(place)) {
-                sum += (domain.count(held.clone()) + 1).saturating_sub(domain.cap.into());
+                sum += domain.price(row, leaving);
                 if sum > price {
                     self.intervals.push(Interval::of(domain));
                     break;
                 }
             }
         }
-        self.remove_inner();
+        if self.intervals.len() > known {
+            self.remove_inner();
+        }
     }
 
     /// Sets the full domains.

@@ -237,7 +237,8 @@ impl<'a> Replacement<'a> {
             .iter()
             .copied()
             .filter(|&place| caps.allows(&row, place) && self.has_room(place));
-        let places = allowed.min_set_by_key(|&place| caps.price(&row, place));
+        let places = allowed
+            .min_set_by_key(|&place| caps.price(self.survey.bases.row(base), Place::NONE, place));
         let candidate = |&place: &Place| {
             let service = self.service_at(place);
             Candidate {

@@ -54,6 +54,12 @@ macro_rules! indices {
                 self.0 as usize
             }
 
+            /// The index as it is stored, for loops that compare many at once.
+            #[inline]
+            pub(crate) const fn bits(self) -> $number {
+                self.0
+            }
+
             #[inline]
             pub(crate) const fn is_none(self) -> bool {
                 self.0 == <$number>::MAX
@@ -115,12 +121,6 @@ impl Place {
     #[expect(clippy::cast_possible_truncation, reason = "the high bits are dropped")]
     pub(crate) const fn from_low_bits(bits: u32) -> Self {
         Self(bits as u16)
-    }
-
-    /// The place as a number of 16 bits, for loops that compare many at once.
-    #[inline]
-    pub(crate) const fn bits(self) -> u16 {
-        self.0
     }
 }
 

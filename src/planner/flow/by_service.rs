@@ -63,11 +63,4 @@ impl BasesByService {
     pub(super) fn changed(&self, place: Place) -> &[u32] {
         &self.changed[place.index()]
     }
-
-    /// All bases that may hold a service.
-    pub(super) fn all_of(&self, place: Place, bases: &Bases<'_>) -> Vec<u32> {
-        let listed = self.unchanged(place, bases).iter();
-        let unchanged = listed.filter(|&&base| !bases.is_changed(base as usize));
-        unchanged.chain(self.changed(place)).copied().collect()
-    }
 }

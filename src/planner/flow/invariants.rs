@@ -29,7 +29,14 @@ pub(super) fn debug_check_tree(tree: &LoadTree, short: &[Short]) {
     }
     let lacking: i64 = short.iter().map(|short| i64::from(short.lacking)).sum();
     debug_assert_eq!(tree.excess.iter().sum::<i64>(), -lacking, "sources and deficits differ");
+    debug_check_arcs(tree);
+}
 
+/// The same without the sum, for flows that need not fill all deficits.
+pub(super) fn debug_check_arcs(tree: &LoadTree) {
+    if !cfg!(debug_assertions) {
+        return;
+    }
     for (index, spec) in tree.nodes.iter().enumerate() {
         if spec.parent.is_none() {
             continue;

@@ -1,6 +1,5 @@
 //! The state of the solver, and its main loop.
 
-use super::Cost;
 use super::bases::{Bases, Short};
 use super::by_service::BasesByService;
 use super::copies::Copies;
@@ -8,7 +7,9 @@ use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
 use super::load_tree::LoadTree;
 use super::path::Path;
 use super::random::Random;
+use super::search::DeadEnds;
 use super::sorted_services::{Layer, SortedServices};
+use super::{BLOCKED, Cost};
 use crate::planner::caps::{CappedDomain, Caps, EvenFloors};
 use crate::planner::room::FullDomains;
 use crate::util::{Node, Place};
@@ -16,6 +17,9 @@ use crate::util::{Node, Place};
 /// The kinds of caps that paths usually try. The strictest come first, so a path crowds a base only
 /// if no other path is left.
 pub(super) const USUAL_CAP_KINDS: [CapKind; 3] = [CapKind::Floors, CapKind::Even, CapKind::Rules];
+
+/// See [`Solver::patience`].
+const PATIENCE: usize = 64;
 
 /// An unfinished flow. The [module](super) describes the algorithm.
 #[derive(Debug)]
@@ -66,8 +70,11 @@ pub(crate) struct Solver<'a> {
     pub(super) copies: Copies,
     /// The domains in which every base has reached the cap. Empty until a search is long.
     pub(super) sealed: Vec<CappedDomain>,
+    pub(super) dead_ends: DeadEnds,
     /// No tight arc has a higher [surcharge](super::prices), or saves more.
     pub(super) max_surcharge: isize,
+    /// A search leaves a service after so many of its bases in a row have reached nothing.
+    pub(super) patience: usize,
     /// The number of bases that the current search has looked at.
     pub(super) visits: usize,
     /// The maximum number of services that a base may hold and did not hold before.
@@ -110,7 +117,9 @@ impl<'a> Solver<'a> {
             full_domains: FullDomains::default(),
             copies: Copies::default(),
             sealed: Vec::new(),
+            dead_ends: DeadEnds::default(),
             max_surcharge: 0,
+            patience: usize::MAX,
             visits: 0,
             max_moves_per_base: usize::MAX,
         }
@@ -126,30 +135,23 @@ impl<'a> Solver<'a> {
         }
 
         // At potential 0, only paths that need no move are tight.
-        self.take_all_paths(&USUAL_CAP_KINDS);
+        // No tight arc then leads to an unreached node, and reduced costs are integers. So the raise is at least 1.
+        let raise = self.take_tight_paths().unwrap_or(1);
 
         let mut passes = 1;
         if self.has_source() {
-            // No tight arc leads to an unreached node, and reduced costs are integers. So the raise
-            // is at least 1.
-            self.raise_by(1);
-            debug_check_tree(&self.tree, &self.short);
-            passes = self.move_directly(mixing);
-            // Large repairs leave many paths, which would undo the local copies of the direct moves.
-            if has_broken_bases && self.saves_traffic {
-                self.take_runnable_paths(&[CapKind::Local]);
-            }
-            self.take_all_paths(&USUAL_CAP_KINDS);
-        }
-
-        while self.has_source() {
-            // Without limits, penalty arcs lead from every source to a deficit.
-            let raise = self.lowest_raise().expect("a task has room for its replicas");
-            debug_assert!(raise > 0, "the search missed a tight arc");
             self.raise_by(raise);
-            debug_check_tree(&self.tree, &self.short);
-            self.take_all_paths(&USUAL_CAP_KINDS);
+            if raise == 1 {
+                passes = self.move_directly(mixing);
+                // Large repairs leave many paths, which would undo the local copies of the direct moves.
+                if has_broken_bases && self.saves_traffic {
+                    self.take_runnable_paths(&[CapKind::Local]);
+                }
+            }
+            self.take_shortest_paths();
         }
+        // Without limits, penalty arcs lead from every source to a deficit.
+        assert!(!self.has_source(), "a task has room for its replicas");
 
         self.break_ties(mixing, passes);
         debug_check_tree(&self.tree, &self.short);
@@ -160,13 +162,7 @@ impl<'a> Solver<'a> {
     /// Takes replicas from the sources to the deficits, as far as paths exist. Returns what is left.
     pub(crate) fn fill_rooms(&mut self) -> Option<Overflow> {
         self.ignore_spread();
-        self.take_all_paths(&[CapKind::Rules]);
-        while self.has_source()
-            && let Some(raise) = self.lowest_raise()
-        {
-            self.raise_by(raise);
-            self.take_all_paths(&[CapKind::Rules]);
-        }
+        self.take_shortest_paths();
         let lacking = self.short.iter().map(|short| i64::from(short.lacking));
         let replicas = lacking.chain(self.tree.excess.iter().map(|&excess| excess.max(0))).sum();
         let full = self.queue.iter().filter_map(|&node| self.as_place(node)).collect();
@@ -182,6 +178,41 @@ impl<'a> Solver<'a> {
         self.short = short;
         self.fill_rooms();
         std::mem::take(&mut self.short)
+    }
+
+    /// Takes tight paths and raises potentials, until no source is left or none reaches a deficit.
+    fn take_shortest_paths(&mut self) {
+        loop {
+            let known_raise = self.take_tight_paths();
+            if !self.has_source() {
+                return;
+            }
+            let raise = known_raise.unwrap_or_else(|| self.lowest_raise(1));
+            debug_assert!(raise > 0, "the search missed a tight arc");
+            if raise == BLOCKED {
+                return;
+            }
+            self.raise_by(raise);
+        }
+    }
+
+    /// Takes paths of tight arcs until none is left. Returns the next raise if it has been computed.
+    ///
+    /// With prices, a search that finds no path looks at most replicas. So the first searches give up early, and
+    /// a raise above 0 shows that no further one is needed.
+    fn take_tight_paths(&mut self) -> Option<Cost> {
+        let attempts = if self.caps.prices.is_empty() { &[][..] } else { &[PATIENCE, usize::MAX] };
+        for &patience in attempts {
+            (self.patience, self.spares_waiting) = (patience, self.sparing_turns()[0]);
+            let has_failed = self.take_rounds(self.strictest_cap_kind());
+            (self.patience, self.spares_waiting) = (usize::MAX, false);
+            self.sealed.clear();
+            if has_failed && let raise @ 1.. = self.lowest_raise(0) {
+                return Some(raise);
+            }
+        }
+        self.take_all_paths(&USUAL_CAP_KINDS);
+        None
     }
 
     /// Chooses among the flows of minimum cost. The direct moves took `passes` passes.
@@ -247,20 +278,24 @@ impl<'a> Solver<'a> {
         self.spares_waiting = false;
     }
 
-    /// Takes rounds of paths that keep one kind of caps, until a round has no path.
-    fn take_rounds(&mut self, cap_kind: CapKind) {
+    /// Takes rounds of paths that keep one kind of caps, until a round has no path. Returns whether the last search
+    /// reached no deficit.
+    fn take_rounds(&mut self, cap_kind: CapKind) -> bool {
         self.cap_kind = cap_kind;
-        while self.has_source() && self.find_layers() {
-            let paths = self.take_paths();
+        while self.has_source() {
+            if !self.find_layers() {
+                return true;
+            }
             // A base that already exceeds these caps can block every path of the layers. The next
             // search would find the same layers, and the loop would never end.
-            if paths == 0 {
-                return;
+            if self.take_paths() == 0 {
+                break;
             }
             if cap_kind > CapKind::Even {
                 self.crowding.may_have_grown = true;
             }
         }
+        false
     }
 
     /// Whether a kind of caps needs its own search: false if the next looser kind is the same.

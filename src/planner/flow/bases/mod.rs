@@ -308,26 +308,29 @@ impl<'a> Bases<'a> {
     ) {
         if !caps.prices.is_empty() {
             let price = self.price(base, leaving, caps).saturating_add_signed(surcharge);
-            full_domains.add_dearer(&self.without(base, leaving), caps, price);
+            full_domains.add_dearer(self.row(base), leaving, caps, price);
         }
     }
 
     /// The excess that a base saves if it loses a service.
     pub(crate) fn price(&self, base: usize, service: Place, caps: &Caps) -> usize {
-        caps.price(&self.without(base, service), service)
+        caps.price(self.row(base), service, service)
     }
 
     /// The excess that the movable replicas of all bases add to the fixed ones.
     pub(crate) fn excess(&self, caps: &Caps) -> usize {
+        let mut row = Vec::new();
         let of_base = |base: usize| {
-            let cells = self.row(base).iter().copied().enumerate();
-            let is_fixed =
-                move |&(cell, place): &(usize, Place)| self.before.is_fixed(base, cell, place);
-            let price = |(cell, place): (usize, Place)| {
-                let earlier = cells.clone().filter(|other| other.0 < cell || is_fixed(other));
-                caps.price(&earlier.map(|(_, place)| place), place)
-            };
-            cells.clone().filter(|cell| !is_fixed(cell)).map(price).sum::<usize>()
+            self.row(base).clone_into(&mut row);
+            let mut excess = 0;
+            for cell in 0..row.len() {
+                let place = row[cell];
+                if !self.before.is_fixed(base, cell, place) {
+                    excess += caps.price(&row, place, place);
+                    row[cell] = Place::NONE;
+                }
+            }
+            excess
         };
         if caps.prices.is_empty() { 0 } else { (0..self.changed.len()).map(of_base).sum() }
     }

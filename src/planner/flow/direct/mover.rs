@@ -388,7 +388,7 @@ impl<'s, const WIDTH: usize> Mover<'s, WIDTH> {
         }
     }
 
-    /// The same under floors of the rules. Few clusters have any, and their test slows all others down by 3 %.
+    /// The same with prices. Few plans have any, and their test slows all others down by 3 %.
     #[inline(never)]
     fn move_without_excess(&mut self, base: usize, random: &mut Random) {
         if self.sites.is_some() {

@@ -13,9 +13,8 @@ pub(super) struct Receivers {
     /// many sites. Empty until the first such draw. An entry of either list is void once its
     /// service lacks nothing.
     by_site: Vec<Vec<Place>>,
-    /// Whether all receivers are in one exclusive domain. A base can then have any of them or none,
-    /// so one draw is enough.
-    is_one_domain: bool,
+    /// The maximum number of draws for a base.
+    max_tries: usize,
     random: Random,
 }
 
@@ -32,7 +31,13 @@ impl Receivers {
         // The places ascend and domains are intervals, so the two ends decide.
         let first_domain = places.first().and_then(|&place| even.exclusive().domain(place));
         let last_domain = places.last().and_then(|&place| even.exclusive().domain(place));
-        Self { places, by_site: Vec::new(), is_one_domain: first_domain == last_domain, random }
+        // A base can have any service of one exclusive domain, or none. Prices close most receivers to most bases.
+        let max_tries = match (first_domain == last_domain, even.prices.is_empty()) {
+            (true, _) => 1,
+            (false, false) => 2,
+            (false, true) => usize::MAX,
+        };
+        Self { places, by_site: Vec::new(), max_tries, random }
     }
 
     #[inline]
@@ -49,8 +54,7 @@ impl Receivers {
         excess: &[i64],
         cell_for: impl Fn(Place) -> Option<usize>,
     ) -> Option<Move> {
-        let tries = if self.is_one_domain { 1 } else { tries };
-        draw_from(&mut self.places, &mut self.random, tries, excess, cell_for)
+        draw_from(&mut self.places, &mut self.random, tries.min(self.max_tries), excess, cell_for)
     }
 
     /// Like [`Self::draw`], among the services in the site of `sender`.

@@ -60,6 +60,7 @@ impl Solver<'_> {
         self.layers.fill(Layer::NONE);
         self.queue.clear();
         self.sealed.clear();
+        self.dead_ends.forget();
         self.visits = 0;
         self.find_max_surcharge();
 
@@ -138,15 +139,21 @@ impl Solver<'_> {
 
         let mut cursor = Cursor::START;
         let mut removed_at_last_check = None;
+        let mut in_vain = 0;
         while let Some(vacancy) = self.next_vacancy(place, &mut cursor, Layer::NONE) {
             // The remaining bases may have nothing left to reach. Checking this again is worth its
             // time only after a service has left the candidates.
             let removed = self.candidates.removed();
             if removed_at_last_check != Some(removed) {
                 removed_at_last_check = Some(removed);
+                in_vain = 0;
                 if !self.may_lead_to(place, Layer::NONE) {
                     return;
                 }
+            }
+            in_vain += 1;
+            if in_vain > self.patience {
+                return;
             }
             self.count_visit();
             self.reach_offers(vacancy, layer);
@@ -156,15 +163,18 @@ impl Solver<'_> {
 
     /// Reaches the services that could fill a vacancy.
     fn reach_offers(&mut self, vacancy: Vacancy, layer: Layer) {
-        for surcharge in self.surcharges(vacancy) {
-            let vacancy = vacancy.at(surcharge);
-            if !self.prepare_offers(vacancy, Layer::NONE) {
-                continue;
+        self.unless_dead_end(vacancy, |solver| {
+            for surcharge in solver.surcharges(vacancy) {
+                let vacancy = vacancy.at(surcharge);
+                if !solver.prepare_offers(vacancy, Layer::NONE) {
+                    continue;
+                }
+                // All offers are reached, so their order needs no random seed.
+                while let Some(place) = solver.next_offer(vacancy, Layer::NONE, 0) {
+                    solver.reach(place.into(), layer);
+                }
             }
-            // All offers are reached, so their order needs no random seed.
-            while let Some(place) = self.next_offer(vacancy, Layer::NONE, 0) {
-                self.reach(place.into(), layer);
-            }
-        }
+            None::<()>
+        });
     }
 }

@@ -4,13 +4,16 @@
 //! - [`round`] is a depth-first search along these layers, which takes paths to deficits.
 //! - [`raise`] raises potentials if no deficit was reached.
 //!
-//! All three skip the bases of a service if [`sealed`] domains keep them from leading anywhere.
+//! All three skip the bases of a service if [`sealed`] domains keep them from leading anywhere. With
+//! prices, they skip [`dead_ends`] too.
 
+mod dead_ends;
 mod layers;
 mod raise;
 mod round;
 mod sealed;
 
+pub(super) use self::dead_ends::DeadEnds;
 use super::solver::Solver;
 use super::sorted_services::Layer;
 use crate::util::{Node, Place};

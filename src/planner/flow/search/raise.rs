@@ -3,14 +3,12 @@
 //! The candidates are still those of this search: the unreached services.
 
 use crate::planner::flow::cost_of;
+use crate::planner::flow::invariants::debug_check_arcs;
 use crate::planner::flow::solver::Solver;
 use crate::planner::flow::sorted_services::Layer;
 use crate::planner::flow::vacancy::Vacancy;
 use crate::planner::flow::{BLOCKED, Cost};
 use crate::util::{Node, Place};
-
-/// No arc to an unreached node has a lower reduced cost, since the search followed all tight arcs.
-const MIN_RAISE: Cost = 1;
 
 impl Solver<'_> {
     /// Raises the potentials of all unreached nodes.
@@ -20,31 +18,28 @@ impl Solver<'_> {
                 *potential += raise;
             }
         }
+        debug_check_arcs(&self.tree);
     }
 
-    /// The lowest reduced cost of an arc from a reached to an unreached node; `None` if there is no
-    /// such arc.
-    pub(crate) fn lowest_raise(&mut self) -> Option<Cost> {
+    /// The lowest reduced cost of an arc from a reached to an unreached node; [`BLOCKED`] if there is no such arc.
+    /// None costs less than `least`, which is 1 if the search has followed all tight arcs.
+    pub(crate) fn lowest_raise(&mut self, least: Cost) -> Cost {
         let mut raise = BLOCKED;
+        self.dead_ends.forget();
+        for &node in &self.queue {
+            self.lower_by_tree(node, &mut raise);
+        }
         for index in 0..self.short.len() {
-            if raise <= MIN_RAISE {
+            if raise <= least {
                 break;
             }
             let base = self.short[index].base;
             self.lower_by_vacancy(Vacancy::of_short_base(base), &mut raise);
         }
-
-        for index in 0..self.queue.len() {
-            if raise <= MIN_RAISE {
-                break;
-            }
-            let node = self.queue[index];
-            self.lower_by_tree(node, &mut raise);
-            if let Some(place) = self.as_place(node) {
-                self.lower_by_bases(place, &mut raise);
-            }
+        if raise > least {
+            self.lower_by_bases(least, &mut raise);
         }
-        (raise != BLOCKED).then_some(raise)
+        raise
     }
 
     /// Lowers `raise` to the cheapest arc of the load tree from a node.
@@ -60,57 +55,79 @@ impl Solver<'_> {
         }
     }
 
-    /// Lowers `raise` to the cheapest arc from a service through one of its bases.
-    fn lower_by_bases(&mut self, place: Place, raise: &mut Cost) {
-        // No base of this service has a cheaper arc, so the loop can stop at this value.
+    /// Lowers `raise` to the cheapest arc from a reached service through one of its bases.
+    fn lower_by_bases(&mut self, least: Cost, raise: &mut Cost) {
         let most = self.highest_price().min(self.max_surcharge + 1);
-        let bounds =
-            self.offsets(most).filter_map(|offset| self.lower_bound(place, offset, *raise));
-        let Some(lower_bound) = bounds.min() else { return };
-        self.index_bases();
-        let by_service = self.by_service.as_ref().expect("found above");
-        for base in by_service.all_of(place, &self.bases) {
-            if *raise <= lower_bound {
-                break;
+        let mut bounds = vec![BLOCKED; self.caps.places()];
+        for (place, bound) in Place::all(bounds.len()).zip(&mut bounds) {
+            if !self.is_unreached(place.into()) {
+                let by_offset = self.offsets(most);
+                let all =
+                    by_offset.filter_map(|offset| self.lower_bound(place, offset, least, *raise));
+                *bound = all.fold(BLOCKED, Cost::min);
             }
-            let base = base as usize;
-            if self.bases.holds(base, place) {
-                self.lower_by_vacancy(self.vacancy(base, place), raise);
+        }
+
+        let lowest_bound = bounds.iter().copied().fold(BLOCKED, Cost::min);
+        for base in 0..self.bases.changed.len() {
+            if *raise <= lowest_bound {
+                return;
+            }
+            for cell in 0..self.bases.width {
+                let place = self.bases.row(base)[cell];
+                let may_lower = bounds.get(place.index()).is_some_and(|bound| bound < raise);
+                if may_lower && !self.bases.before.is_fixed(base, cell, place) {
+                    self.lower_by_vacancy(self.vacancy(base, place), raise);
+                }
             }
         }
     }
 
     /// A lower bound on the arcs from a service through its bases, with one of the [offsets](Solver::offsets). `None` if
     /// none of them can lower the raise.
-    fn lower_bound(&mut self, place: Place, offset: Cost, raise: Cost) -> Option<Cost> {
+    fn lower_bound(
+        &mut self,
+        place: Place,
+        offset: Cost,
+        least: Cost,
+        raise: Cost,
+    ) -> Option<Cost> {
         let key = self.potential(place) + offset;
         // The moves of a change cost at least -1, so an arc to the key `p` has a reduced cost of at
         // least `key - 1 - p`. So arcs to `too_low` and below can't lower the raise.
         let too_low = key - 1 - raise;
-        // They cost at most 1, so an arc to `too_high` or above would be tight or negative.
-        let too_high = key + 1;
+        // They cost at most 1, so an arc to `too_high` or above would cost less than any arc.
+        let too_high = key + 2 - least;
         let nearest = self.candidates.highest_between(Layer::NONE, too_low, too_high)?;
         if self.is_cut_off(place, Layer::NONE, too_low..=too_high) {
             return None;
         }
-        Some((key - 1 - nearest).max(MIN_RAISE))
+        Some((key - 1 - nearest).max(least))
     }
 
     /// Lowers `raise` to the cheapest arc that fills a vacancy.
     fn lower_by_vacancy(&mut self, vacancy: Vacancy, raise: &mut Cost) {
+        self.unless_dead_end(vacancy, |solver| {
+            solver.lower_by_surcharges(vacancy, raise);
+            None::<()>
+        });
+    }
+
+    fn lower_by_surcharges(&mut self, vacancy: Vacancy, raise: &mut Cost) {
         let Vacancy { base, leaving, .. } = vacancy;
         let may_move = self.may_move(base, leaving);
-        // A base that may not move has only arcs back to the services that it has lost.
-        if !may_move && self.bases.lost(base).all(|service| !self.is_unreached(service.into())) {
-            return;
-        }
-
+        let may_return = self.bases.lost(base).any(|service| self.is_unreached(service.into()));
         for surcharge in self.lowest_surcharge(vacancy)..=self.highest_price() {
             // The potentials make up for at most `max_surcharge`, and the other costs for less than half a unit.
             if surcharge > self.max_surcharge
                 && 2 * *raise < cost_of(2 * (surcharge - self.max_surcharge) - 1)
             {
                 return;
+            }
+            let Vacancy { price, .. } = vacancy.at(surcharge);
+            let nearest = self.candidates.highest_between(Layer::NONE, price - *raise, price + 1);
+            if !may_return && (!may_move || nearest.is_none()) {
+                continue;
             }
             self.bases.find_full_domains(base, leaving, self.caps, &mut self.full_domains);
             self.bases.close_dearer_domains(
@@ -121,7 +138,7 @@ impl Solver<'_> {
             );
             self.lower_by_own_services(vacancy.at(surcharge), raise);
             if may_move {
-                self.lower_by_new_services(vacancy.at(surcharge).price, raise);
+                self.lower_by_new_services(price, raise);
             }
         }
     }
@@ -131,8 +148,7 @@ impl Solver<'_> {
         let reduced_cost = |service: Place| vacancy.return_price() - self.potential(service);
         loop {
             let is_cheaper = |service: Place| {
-                self.is_unreached(service.into())
-                    && (MIN_RAISE..*raise).contains(&reduced_cost(service))
+                self.is_unreached(service.into()) && (0..*raise).contains(&reduced_cost(service))
             };
             let Some(service) = self.find_returnable(vacancy.base, is_cheaper) else { return };
             *raise = reduced_cost(service);
@@ -143,7 +159,7 @@ impl Solver<'_> {
     /// own services, but overestimates their cost by 1, so they can't make the raise too low.
     fn lower_by_new_services(&mut self, price: Cost, raise: &mut Cost) {
         // The higher the potential, the cheaper the arc. So the potentials are tried downwards.
-        let mut too_high = price;
+        let mut too_high = price + 1;
         while let Some(potential) =
             self.candidates.highest_between(Layer::NONE, price - *raise, too_high)
         {

@@ -26,6 +26,7 @@ impl Solver<'_> {
             layer.is_after_a_step().then_some(key)
         });
         self.cursors.fill(Cursor::START);
+        self.dead_ends.forget();
     }
 
     /// Takes paths from the nodes with excess, and returns their number.
@@ -212,7 +213,16 @@ impl Solver<'_> {
 
     /// Gives a base a service in a layer, in place of the service that leaves.
     fn fill_vacancy(&mut self, vacancy: Vacancy, layer: Layer) -> Option<Waypoint> {
-        let to = self.surcharges(vacancy).find_map(|surcharge| {
+        let to = self.unless_dead_end(vacancy, |solver| solver.draw_offer(vacancy, layer))?;
+        let base = u32::try_from(vacancy.base).expect("at most 65,536 bases");
+        let from = vacancy.leaving;
+        self.list_as_changed(base);
+        self.bases.replace(vacancy.base, from, to);
+        Some(Waypoint { node: to.into(), arrival: Arrival::Swap { base, from } })
+    }
+
+    fn draw_offer(&mut self, vacancy: Vacancy, layer: Layer) -> Option<Place> {
+        self.surcharges(vacancy).find_map(|surcharge| {
             let vacancy = vacancy.at(surcharge);
             if !self.prepare_offers(vacancy, layer) {
                 return None;
@@ -220,13 +230,7 @@ impl Solver<'_> {
             // A fixed seed would give the bases of one service the same new partner.
             let seed = self.random.below(SEEDS);
             self.next_offer(vacancy, layer, seed)
-        })?;
-
-        let base = u32::try_from(vacancy.base).expect("at most 65,536 bases");
-        let from = vacancy.leaving;
-        self.list_as_changed(base);
-        self.bases.replace(vacancy.base, from, to);
-        Some(Waypoint { node: to.into(), arrival: Arrival::Swap { base, from } })
+        })
     }
 
     /// Prepares the index for the first change of a base. After this change, the lists of unchanged
