@@ -7,7 +7,6 @@ use super::invariants::{debug_check_bases, debug_check_tree, debug_count_moves};
 use super::load_tree::LoadTree;
 use super::path::Path;
 use super::random::Random;
-use super::search::DeadEnds;
 use super::sorted_services::{Layer, SortedServices};
 use super::{BLOCKED, Cost};
 use crate::planner::caps::{CappedDomain, Caps, EvenFloors};
@@ -70,7 +69,8 @@ pub(crate) struct Solver<'a> {
     pub(super) copies: Copies,
     /// The domains in which every base has reached the cap. Empty until a search is long.
     pub(super) sealed: Vec<CappedDomain>,
-    pub(super) dead_ends: DeadEnds,
+    /// The hash table of the vacancies that lead nowhere. Empty without any.
+    pub(super) dead_ends: Vec<u16>,
     /// No tight arc has a higher [surcharge](super::prices), or saves more.
     pub(super) max_surcharge: isize,
     /// A search leaves a service after so many of its bases in a row have reached nothing.
@@ -117,7 +117,7 @@ impl<'a> Solver<'a> {
             full_domains: FullDomains::default(),
             copies: Copies::default(),
             sealed: Vec::new(),
-            dead_ends: DeadEnds::default(),
+            dead_ends: Vec::new(),
             max_surcharge: 0,
             patience: usize::MAX,
             visits: 0,

@@ -4,6 +4,9 @@
 //! searches through most replicas. But such clusters have few different rows, and equal rows have equal arcs.
 //! Candidates only become fewer until the next search, round or raise starts. So one base answers for all
 //! that are like it.
+//!
+//! The memory is a hash table in which a new key replaces the one in its slot. A key has all that decides on the arcs
+//! of a vacancy: the state of its base, the service that leaves, the row, and the row before the plan.
 
 use std::mem;
 
@@ -13,17 +16,6 @@ use crate::planner::flow::vacancy::Vacancy;
 /// The maximum number of vacancies that are remembered.
 const SLOTS: usize = 1 << 12;
 
-/// A hash table in which a new key replaces the one in its slot. A key has all that decides on the arcs of a vacancy:
-/// the state of its base, the service that leaves, the row, and the row before the plan.
-#[derive(Debug, Default)]
-pub(in crate::planner::flow) struct DeadEnds(Vec<u16>);
-
-impl DeadEnds {
-    pub(super) fn forget(&mut self) {
-        self.0.clear();
-    }
-}
-
 impl Solver<'_> {
     /// Follows the arcs of a vacancy, unless `follow` has returned `None` for an equal one.
     #[inline]
@@ -32,7 +24,7 @@ impl Solver<'_> {
         vacancy: Vacancy,
         follow: impl FnOnce(&mut Self) -> Option<T>,
     ) -> Option<T> {
-        if !self.dead_ends.0.is_empty() && self.is_dead_end(vacancy) {
+        if !self.dead_ends.is_empty() && self.is_dead_end(vacancy) {
             return None;
         }
         let found = follow(self);
@@ -46,7 +38,7 @@ impl Solver<'_> {
         let mut index = self.slot_of(vacancy);
         let mut is_equal = true;
         self.for_each_in_key(vacancy, |part| {
-            is_equal &= self.dead_ends.0[index] == part;
+            is_equal &= self.dead_ends[index] == part;
             index += 1;
         });
         // A waiver gives a base caps of its own.
@@ -57,7 +49,7 @@ impl Solver<'_> {
         if self.bases.waivers.get(vacancy.base).is_some() {
             return;
         }
-        let mut keys = mem::take(&mut self.dead_ends.0);
+        let mut keys = mem::take(&mut self.dead_ends);
         // No state is as large as that of an empty slot.
         keys.resize(self.slots() * self.key_length(), u16::MAX);
         let mut index = self.slot_of(vacancy);
@@ -65,7 +57,7 @@ impl Solver<'_> {
             keys[index] = part;
             index += 1;
         });
-        self.dead_ends.0 = keys;
+        self.dead_ends = keys;
     }
 
     /// A power of 2, as the number of bases is.

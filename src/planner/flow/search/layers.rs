@@ -60,7 +60,7 @@ impl Solver<'_> {
         self.layers.fill(Layer::NONE);
         self.queue.clear();
         self.sealed.clear();
-        self.dead_ends.forget();
+        self.dead_ends.clear();
         self.visits = 0;
         self.find_max_surcharge();
 

@@ -13,7 +13,6 @@ mod raise;
 mod round;
 mod sealed;
 
-pub(super) use self::dead_ends::DeadEnds;
 use super::solver::Solver;
 use super::sorted_services::Layer;
 use crate::util::{Node, Place};

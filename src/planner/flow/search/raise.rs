@@ -25,7 +25,7 @@ impl Solver<'_> {
     /// None costs less than `least`, which is 1 if the search has followed all tight arcs.
     pub(crate) fn lowest_raise(&mut self, least: Cost) -> Cost {
         let mut raise = BLOCKED;
-        self.dead_ends.forget();
+        self.dead_ends.clear();
         for &node in &self.queue {
             self.lower_by_tree(node, &mut raise);
         }

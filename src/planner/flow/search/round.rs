@@ -26,7 +26,7 @@ impl Solver<'_> {
             layer.is_after_a_step().then_some(key)
         });
         self.cursors.fill(Cursor::START);
-        self.dead_ends.forget();
+        self.dead_ends.clear();
     }
 
     /// Takes paths from the nodes with excess, and returns their number.
