@@ -109,3 +109,17 @@ fn a_plan_from_before_the_lock_is_not_verified() {
         "service c is put-locked, but open in the plan: make a new plan"
     );
 }
+
+#[test]
+fn an_empty_service_with_a_lock_has_no_share() {
+    // Five services share four replicas, so each band is 0 to 1. A closed one can't have its fraction.
+    let cluster = crate::notation::topology("a=h1.d b=h2.d c=h3.d d=h4.d e=h5.d");
+    let rules = meta0::Rules::new(4).unwrap();
+    let mapping = crate::notation::filled(0, &["a", "b", "c", "d"], "");
+    let locked = cluster.with_put_locked("e", true).unwrap();
+    let check = mapping.check(&locked, &meta0::CheckOptions::new(rules));
+    let bands: Vec<_> = check.loads().iter().map(|load| load.band.unwrap().to_string()).collect();
+    assert_eq!(bands, ["1", "1", "1", "1", "0"]);
+    assert!(check.is_clean());
+    assert!(mapping.rebalance(&locked, &meta0::RebalanceOptions::new(rules)).unwrap().is_empty());
+}
