@@ -158,7 +158,7 @@ pub mod input {
     //! Begin with [`read_services`](crate::read_services).
 
     pub use crate::cluster::{
-        DecimalWeight, DecimalWeightError, InputError, ListOptions, Placeholder, RuleKey,
+        Bytes, DecimalWeight, DecimalWeightError, InputError, ListOptions, Placeholder, RuleKey,
         ServiceList, ServiceListError, Size, Unit,
     };
     pub use crate::mapping::Naming;
@@ -194,6 +194,8 @@ pub mod plans {
         ApplyError, DiffError, LeftOut, Omission, Partial, PlanFileError, Progress, RestError,
         Shortfall, Verified, VerifyError, Wave, WithoutSteps,
     };
+    #[cfg(feature = "review")]
+    pub use crate::plan::{DiskUse, Fill, Transfer};
 }
 
 pub mod reports {

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use crate::cluster::{DecimalWeight, Domain, Level, Location, Service, ServiceIndex};
+use crate::cluster::{
+    DecimalWeight, Disks, Domain, Level, Location, Service, ServiceIndex, Topology,
+};
 use crate::placement::Band;
 use crate::util::{Shown, padded, serialize_object};
 
@@ -16,8 +18,8 @@ use crate::util::{Shown, padded, serialize_object};
 /// 10..11`. The index of the service and its unscaled weight are left out.
 ///
 /// Serializes as an object with `addr`, `location`, `score`, `up`, `load`, `floor` and `ceil`. It
-/// also has `weight` if services differ in [weight](Service::with_weight), and `max_load` if the
-/// service has one. Without a band, `floor` and `ceil` are null. For a service that only the
+/// also has `weight` if services differ in [weight](Service::with_weight), `max_load` if the
+/// service has one, and `percent_full` if that is known. Without a band, `floor` and `ceil` are null. For a service that only the
 /// mapping names, `location` is null, `score` is 0, and `up` is false. A
 /// [drained](crate::Topology::drained) service has the `score` that it had before, and
 /// `"drained": true`.
@@ -43,9 +45,14 @@ pub struct ServiceLoad {
     pub weight: Option<NonZeroU16>,
     #[serde(skip)]
     unscaled_weight: Option<DecimalWeight>,
-    /// The [maximum load](Service::with_max_load) of the service, if it has one.
+    /// The [maximum load](Service::with_max_load) of the service, or the
+    /// [limit of its disk](crate::Topology::with_base_size) if that counts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_load: Option<NonZeroU32>,
+    /// How full its disk is at this load, in per cent, rounded up. It takes a [statistic](Service::with_free_space),
+    /// and after a plan also the [size of a base](crate::Topology::with_base_size).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub percent_full: Option<u32>,
     /// The service in the topology of the check. `None` if the topology lacks it.
     #[serde(skip)]
     pub service: Option<ServiceIndex>,
@@ -83,7 +90,8 @@ impl ServiceLoad {
             up: service.is_up(),
             weight: None,
             unscaled_weight: None,
-            max_load: service.max_load(),
+            max_load: service.maximum(),
+            percent_full: None,
             service: Some(index),
             load,
             band,
@@ -101,6 +109,7 @@ impl ServiceLoad {
             weight: None,
             unscaled_weight: None,
             max_load: None,
+            percent_full: None,
             service: None,
             load,
             band,
@@ -139,6 +148,25 @@ impl ServiceLoad {
 impl fmt::Display for ServiceLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt_load(&self.name, self.load, self.band, f)
+    }
+}
+
+/// Sets [`ServiceLoad::percent_full`]. `by_service` has the same loads.
+pub(super) fn add_disk_use(loads: &mut [ServiceLoad], topology: &Topology, by_service: &[u64]) {
+    if !topology.has_statistics() {
+        return;
+    }
+    let disks = Disks::new(topology, by_service);
+    let mut percents = vec![None; by_service.len()];
+    for disk in disks.all.iter().filter(|disk| disk.has_statistic) {
+        // Figures for only the disks whose loads stay would make the others look empty.
+        let Some(percent) = disks.known_percent(disk, disk.load_in(by_service)) else { return };
+        for service in &disk.services {
+            percents[service.index()] = Some(percent);
+        }
+    }
+    for load in loads {
+        load.percent_full = load.service.and_then(|service| percents[service.index()]);
     }
 }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::breach::{Breach, BreachKind, Breaches};
 use super::inspection::{Findings, UnknownName};
-use super::load::{DomainLoad, ServiceLoad};
+use super::load::{DomainLoad, ServiceLoad, add_disk_use};
 use crate::cluster::{Level, ServiceIndex, Topology};
 use crate::placement::{Band, RulesInForce, Shares, Unsatisfiable};
 use crate::util::{Brief, debug_struct, each_brief, plural, serialize_object};
@@ -126,7 +126,8 @@ impl CheckReport {
         let Findings { breaches, tolerated, loads, unknown } = findings;
         let bands = shares.as_ref().ok();
         let domain_loads = Level::ALL.map(|level| load_domains(topology, bands, level, &loads));
-        let service_loads = load_services(topology, bands, &loads, unknown);
+        let mut service_loads = load_services(topology, bands, &loads, unknown);
+        add_disk_use(&mut service_loads, topology, &loads);
 
         // Without bands, both sums are `None` even if they have no terms.
         let mut outside_band = None;

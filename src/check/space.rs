@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 
 use super::{BreachKind, CheckReport, ServiceLoad};
-use crate::cluster::{Ratio, ServiceIndex, Topology, Unit};
-use crate::util::{grouped, padded, serialize_object};
+use crate::cluster::{Bytes, Ratio, ServiceIndex, Topology, Unit, figure};
+use crate::util::{padded, serialize_object};
 
 /// The space that is in use when the first disk is full: the number of replicas divided by the
 /// highest load for a weight. It takes weights as the sizes of the meta1 volumes, and all bases as
@@ -51,6 +51,8 @@ pub struct UsableSpace {
     pub room: Ratio,
     /// Whether the weights have a unit, or some weight isn't 1. Otherwise the figures count equal disks.
     pub has_sizes: bool,
+    /// The data of all bases, if the [size of a base](Topology::with_base_size) is known.
+    pub data: Option<Bytes>,
 }
 
 impl CheckReport {
@@ -103,24 +105,36 @@ impl UsableSpace {
             unit: topology.weight_unit().map(Unit::name),
             room: in_unit(u128::from(bases) * size, load).reduced(),
             has_sizes: topology.has_sizes(),
+            data: topology.base_size().map(|size| size.times(bases)),
         })
     }
 
     /// The line of a report, with the room of an earlier state if there is one:
-    /// `room for 8.62 TB of data (before: 960 GB); 30% of the disk space can't be used`.
+    /// `room for 8.62 TB of data (before: 960 GB); 30% of the disk space can't be used`. If the data is known, it
+    /// begins with `3.1 TB of data; room for 8.62 TB`.
     #[must_use]
     pub fn summary(&self, before: Option<&Self>) -> String {
         let unusable = self.unusable_text().map_or_default(|unusable| format!("; {unusable}"));
-        format!("{}{unusable}{}", self.room_since(before), self.assumption())
+        let room = match self.data.filter(|_| self.unit.is_some()) {
+            Some(data) => {
+                format!("{data} of data; room for {}{}", self.room_size(), self.since(before))
+            }
+            None => self.room_since(before),
+        };
+        format!("{room}{unusable}{}", self.assumption())
     }
 
     /// The first half of the [summary](Self::summary): `room for 8.62 TB of data (before: 960 GB)`.
     #[must_use]
     pub fn room_since(&self, before: Option<&Self>) -> String {
+        self.room_text() + &self.since(before)
+    }
+
+    fn since(&self, before: Option<&Self>) -> String {
         match before.map(Self::room_size) {
-            None => self.room_text(),
-            Some(earlier) if earlier == self.room_size() => self.room_text() + ", as before",
-            Some(earlier) => format!("{} (before: {earlier})", self.room_text()),
+            None => String::new(),
+            Some(earlier) if earlier == self.room_size() => ", as before".to_owned(),
+            Some(earlier) => format!(" (before: {earlier})"),
         }
     }
 
@@ -166,17 +180,6 @@ impl UsableSpace {
             }
             None => (Ratio::whole(1), String::new()),
         }
-    }
-}
-
-/// A product with three digits, or with all those before its point.
-pub(crate) fn figure(number: Ratio, factor: Ratio) -> String {
-    let number = number.scaled(factor);
-    match number.floor() {
-        0 => number.to_decimal(3),
-        1..10 => number.to_decimal(2),
-        10..100 => number.to_decimal(1),
-        _ => grouped(number.plus(Ratio::new(1, 2)).floor()),
     }
 }
 

@@ -1,5 +1,6 @@
 //! The terms of all other modules: bases, locations, services, their topology, and rules.
 
+mod bytes;
 mod decimal_weight;
 mod input_error;
 mod location;
@@ -15,6 +16,7 @@ mod size;
 mod tolerance;
 pub(crate) mod topology;
 
+pub use bytes::Bytes;
 pub use decimal_weight::{DecimalWeight, DecimalWeightError};
 pub use input_error::{InputError, RuleKey};
 pub use location::{Level, Location, LocationError, MinDist};
@@ -38,6 +40,9 @@ pub use rules::LoadLevel;
 pub(crate) use rules::{AtMost, CapRule, RuleSet, RulesObject};
 pub(crate) use service::weight;
 #[cfg(feature = "review")]
-pub(crate) use service::{WeightOrigin, scale_weights};
+pub(crate) use service::{FreeSpace, WeightOrigin, scale_weights};
+pub(crate) use size::figure;
+#[cfg(feature = "review")]
+pub(crate) use topology::Disk;
 pub use topology::service_label;
-pub(crate) use topology::{ip_of, unknown_names};
+pub(crate) use topology::{Disks, ip_of, unknown_names};

@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::decimal_weight::{DecimalWeight, DecimalWeightError, decimal_text};
 use super::ratio::Ratio;
-use crate::util::{Scalar, padded};
+use crate::util::{Scalar, grouped, padded};
 
 /// The size of a disk, or a weight without a unit.
 ///
@@ -191,7 +191,18 @@ impl Unit {
         (factor(unit), unit)
     }
 
-    fn bytes(self) -> u128 {
+    pub(crate) fn bytes(self) -> u128 {
         u128::from(self.base).pow(self.exponent.into())
+    }
+}
+
+/// A product with three digits, or with all those before its point.
+pub(crate) fn figure(number: Ratio, factor: Ratio) -> String {
+    let number = number.scaled(factor);
+    match number.floor() {
+        0 => number.to_decimal(3),
+        1..10 => number.to_decimal(2),
+        10..100 => number.to_decimal(1),
+        _ => grouped(number.plus(Ratio::new(1, 2)).floor()),
     }
 }

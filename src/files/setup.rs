@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::{fmt, mem};
 
 use super::rules_file::{RulesFile, add_names};
-use crate::cluster::{Digits, InputError, RuleKey, Topology};
+use crate::check::CheckOptions;
+use crate::cluster::{Bytes, Digits, Disk, Disks, InputError, RuleKey, Topology};
 use crate::mapping::{JsonError, Naming, PrefixMapping};
 use crate::options::{DeadBases, MissingBases, RebalanceOptions};
 
@@ -164,6 +165,7 @@ impl Setup {
     pub fn new(topology: Topology, mapping: PrefixMapping, options: RebalanceOptions) -> Self {
         let stated = RulesFile { digits: Some(mapping.digits()), ..RulesFile::default() };
         let mapping = with_addresses(mapping, &topology);
+        let topology = topology.with_space_for(&mapping);
         let mut setup = Self::of_parts(topology, mapping, options, stated);
         // A hold that gives way to a drain counts again if its service returns.
         let hold = setup.options.hold.clone();
@@ -200,7 +202,11 @@ impl Setup {
         add_names(&mut stated.held, mem::take(&mut options.hold));
 
         let (file, gone) = stated.current(naming);
-        self.topology = naming.limit(&file, naming.weigh(&file)?)?;
+        let limited = naming.limit(&file, naming.weigh(&file)?)?;
+        self.topology = match file.base_size {
+            Some(size) => limited.with_base_size(size, &self.mapping),
+            None => limited.with_space_for(&self.mapping),
+        };
         options.drain = naming.all(&file.drained).map_err(|error| error.about(RuleKey::Drained))?;
         options.hold = naming.all(&file.held).map_err(|error| error.about(RuleKey::Held))?;
         self.lapsed = stated.lapsed(naming, &gone);
@@ -227,6 +233,41 @@ impl Setup {
             self.options = self.current_options();
         }
         self
+    }
+
+    /// Sets the [size of a base](Topology::with_base_size), in place of that of the rules.
+    #[must_use]
+    pub fn with_base_size(mut self, size: Bytes) -> Self {
+        self.stated.base_size = Some(size);
+        self.topology = self.topology.with_base_size(size, &self.mapping);
+        self
+    }
+
+    /// Whether the size of a base could change the fair shares: some disk is too small for its share if the bases
+    /// are as large as the used space allows, or as the rules say. Otherwise, a monitor need not measure it.
+    #[must_use]
+    pub fn needs_base_size(&self) -> bool {
+        if !self.topology.has_statistics() || self.topology.weight_unit().is_none() {
+            return false;
+        }
+        let loads = self.mapping.loads_on(&self.topology);
+        let drained: Vec<_> =
+            self.options.drain.iter().flat_map(|name| self.topology.select(name)).collect();
+        let topology = self.topology.with_limits_of_disks(None, &loads, 0).drained(&drained);
+        let check = self.mapping.check(&topology, &CheckOptions::new(self.options.rules));
+        let mut shares = loads.iter().map(|&load| u64::from(load)).collect::<Vec<_>>();
+        for load in check.loads() {
+            if let (Some(service), Some(band)) = (load.service, load.band) {
+                shares[service.index()] = band.ceil;
+            }
+        }
+        [&topology, &self.topology].into_iter().any(|topology| {
+            let disks = Disks::new(topology, &loads);
+            disks
+                .all
+                .iter()
+                .any(|disk| disks.percent(disk, disk.load_in(&shares)) > Disk::USABLE.into())
+        })
     }
 
     /// Adds the mark of a run that the namespace has, as `RunMark` of the feature `run` prints it. A

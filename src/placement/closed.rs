@@ -31,16 +31,7 @@ impl PrefixMapping {
         if !topology.has_closed() {
             return topology;
         }
-        let (mapping, places) = self.located(&topology);
-        let mut loads = vec![0; topology.services().len()];
-        for (place, load) in
-            places.iter().zip(mapping.name_loads(places.iter().map(|_| false)).loads)
-        {
-            if let Some(service) = topology.index_at(*place) {
-                loads[service.index()] = load;
-            }
-        }
-        Cow::Owned(topology.closed_at(&loads, shares_of))
+        Cow::Owned(topology.closed_at(&self.loads_on(&topology), shares_of))
     }
 }
 

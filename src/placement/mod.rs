@@ -9,6 +9,7 @@ mod default_caps;
 mod excess;
 mod filling;
 mod floors;
+mod free_space;
 mod held;
 mod in_force;
 mod preferred_caps;

@@ -205,6 +205,9 @@ pub struct Unsatisfiable {
     /// this number then works and the next lower one doesn't, but a still lower one may work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_load: Option<u64>,
+    /// Whether the [free space](Topology::with_base_size) of some disks ends below this load. Serde leaves out `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_space: bool,
 }
 
 /// A domain that limits the replicas of a base with its cap.
@@ -259,7 +262,14 @@ impl Unsatisfiable {
         }
 
         let wanted = rules.replicas();
-        let mut proof = Self { wanted, capacity, rules, domains: Vec::new(), max_load: None };
+        let mut proof = Self {
+            wanted,
+            capacity,
+            rules,
+            domains: Vec::new(),
+            max_load: None,
+            lacks_space: false,
+        };
         for site in 0..topology.domains(Level::Site).len() {
             proof.add_full_domains(topology, &room, Level::Site, site);
         }
@@ -274,6 +284,7 @@ impl Unsatisfiable {
             rules,
             domains: Vec::new(),
             max_load: Some(needed),
+            lacks_space: topology.has_disk_limit_below(needed),
         }
     }
 
@@ -337,6 +348,9 @@ impl Rules {
 
 impl fmt::Display for Unsatisfiable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.lacks_space {
+            return f.write_str("the replicas don't fit into the free space of the disks");
+        }
         if let Some(needed) = self.max_load {
             return write!(
                 f,

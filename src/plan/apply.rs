@@ -153,6 +153,7 @@ impl Plan {
         Self {
             aliases: self.aliases.clone(),
             has_copies: self.has_copies,
+            base_size: self.base_size,
             ..Self::from_waves(self.digits, self.names.clone(), schedule, digests, Origin::Undo)
         }
     }
@@ -230,6 +231,7 @@ impl Plan {
             starting_empty,
             aliases: self.aliases.clone(),
             has_copies: self.has_copies,
+            base_size: self.base_size,
             ..Self::from_waves(self.digits, names, Schedule { changes, ends }, digests, origin)
         }
     }

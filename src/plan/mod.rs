@@ -27,6 +27,9 @@ mod partial;
 
 mod obstacles;
 
+#[cfg(feature = "review")]
+mod data;
+
 pub(crate) mod course;
 mod display;
 mod left_out;
@@ -42,7 +45,7 @@ use std::fmt;
 
 use schedule::Schedule;
 
-use crate::cluster::{Base, Digits};
+use crate::cluster::{Base, Bytes, Digits};
 use crate::mapping::{Alias, PrefixMapping, RawChange};
 use crate::placement::ShareKind;
 use crate::proof::{Certificate, CountedBands, Goal};
@@ -50,6 +53,8 @@ use crate::util::{Brief, PlanIndex, debug_struct, distinct_sorted};
 
 pub use apply::ApplyError;
 pub use course::WithoutSteps;
+#[cfg(feature = "review")]
+pub use data::{DiskUse, Fill, Transfer};
 pub use diff::DiffError;
 pub use file::PlanFileError;
 pub use left_out::{LeftOut, Omission};
@@ -80,6 +85,7 @@ pub(crate) use settings::Settings;
 /// | What is it for, and what does it leave undone? | [`goal`](Plan::goal), [`drained`](Plan::drained), [`held`](Plan::held), [`shortfall`](Plan::shortfall), [`starting_empty`](Plan::starting_empty) |
 /// | Why is no plan smaller? | [`lower_bound`](Plan::lower_bound), [`certificate`](Plan::certificate), [`verify`](Plan::verify) |
 /// | How is it carried out? | `Run`, [`partial`](Plan::partial), `steps`, [`crossing_copies`](Plan::crossing_copies), [`max_per_live_service`](Plan::max_per_live_service), [`max_per_wave`](Plan::max_per_wave) |
+/// | How much data is it? | `transfer`, `disk_use` |
 /// | How is it stored? | [`to_json`](Plan::to_json), [`from_json`](Plan::from_json), [`read_json`](Plan::read_json), [`write_json`](Plan::write_json) |
 /// | How much is done, and how does it continue? | [`progress`](Plan::progress), [`rest_on`](Plan::rest_on), [`undo_on`](Plan::undo_on), [`split_at`](Plan::split_at) |
 #[derive(Clone, Eq)]
@@ -104,6 +110,7 @@ pub struct Plan {
     /// The dead bases that start empty on their new services, ascending.
     starting_empty: Vec<u16>,
     namespace: Option<Box<str>>,
+    base_size: Option<Bytes>,
     proof: Option<Box<Proof>>,
     shortfall: Option<Box<Shortfall>>,
 }
@@ -125,6 +132,7 @@ impl fmt::Debug for Plan {
                 has_copies: self.has_copies,
                 starting_empty: Brief(&self.starting_empty),
                 namespace: self.namespace,
+                base_size: self.base_size,
                 proof: self.proof,
                 shortfall: self.shortfall.as_ref().map(ToString::to_string)
             }
@@ -204,6 +212,7 @@ impl Plan {
             has_copies: true,
             starting_empty: Vec::new(),
             namespace: None,
+            base_size: None,
             proof: None,
             shortfall: None,
         }
@@ -300,6 +309,7 @@ impl PartialEq for Plan {
             && self.has_copies == other.has_copies
             && self.starting_empty == other.starting_empty
             && self.namespace == other.namespace
+            && self.base_size == other.base_size
             && have_same_changes(self, other)
     }
 }

@@ -64,7 +64,7 @@ impl Settings {
             is_listed.then(|| (service.address().into(), service.weight()))
         };
         let max_load_entry = |service: &Service| {
-            let max_load = service.max_load()?;
+            let max_load = service.maximum()?;
             Some((service.address().into(), max_load))
         };
         Self {
@@ -87,16 +87,20 @@ impl Settings {
     fn limit(&self, service: Service) -> Service {
         let address = service.address();
         let max_load = self.max_loads.get(address).copied();
-        match self.closed.get(address).copied() {
-            Some(load) if service.is_closed() => {
-                service.with_common_max_load(max_load).with_closed_at(load)
-            }
-            Some(load) => {
-                service.with_put_locked(true).with_max_load(max_load).with_closed_at(load)
-            }
-            None if self.opened.contains(address) => service.with_max_load(max_load),
-            // With the score 0, the service was unavailable then.
-            None => service.with_free_space(Service::LOW_SPACE).with_max_load(max_load),
+        let closed = self.closed.get(address).copied();
+        let is_opened = self.opened.contains(address);
+        let is_same = service.maximum() == max_load
+            && service.is_closed() == closed.is_some()
+            && service.is_opened() == is_opened;
+        let limited = |mut service: Service| {
+            service.set_disk_limit(None);
+            service.with_max_load(max_load)
+        };
+        match closed {
+            _ if is_same => service.with_closed_at(closed.flatten()),
+            Some(load) => limited(service).with_put_locked(true).with_closed_at(load),
+            None if is_opened => limited(service),
+            None => limited(service).with_space(),
         }
     }
 
@@ -138,6 +142,22 @@ impl Plan {
         self.weigh(topology).drained(&drained)
     }
 
+    /// The receivers that are up and nearly full in a topology, unless the plan has opened them.
+    #[cfg(any(feature = "review", feature = "run"))]
+    pub(crate) fn closed_disks(&self, topology: &Topology) -> BTreeSet<String> {
+        let full = topology
+            .services()
+            .iter()
+            .filter(|service| service.is_up() && service.is_nearly_full());
+        let mut full: BTreeSet<_> = full.map(Service::address).collect();
+        full.retain(|&address| self.has_copies && !self.settings.opened.contains(address));
+        if full.is_empty() {
+            return BTreeSet::new();
+        }
+        let receivers = self.changes().filter_map(|change| change.to);
+        receivers.filter(|name| full.remove(name)).map(str::to_owned).collect()
+    }
+
     /// The [weights](Service::with_weight) that the plan was made for.
     ///
     /// Lists the services with a weight other than 1, by address, ascending. Empty if all services
@@ -147,7 +167,7 @@ impl Plan {
     }
 
     /// The [maximum loads](Service::with_max_load) that the plan was made for, by address,
-    /// ascending. Empty for a plan without a [goal](Plan::goal).
+    /// ascending, with the [limits of the disks](Topology::with_base_size). Empty for a plan without a [goal](Plan::goal).
     pub fn max_loads(&self) -> impl ExactSizeIterator<Item = (&str, NonZeroU32)> + Clone {
         self.settings.max_loads.iter().map(|(address, max_load)| (&**address, *max_load))
     }

@@ -62,7 +62,8 @@ impl Shortfall {
         if !self.held_bases.is_empty() {
             reasons.push(format!("{} held", count_with_verb(self.held_bases.len(), "base")));
         }
-        if let Some(needed) = self.max_load {
+        let lacks_space = self.unsatisfiable.as_ref().is_some_and(|proof| proof.lacks_space);
+        if let Some(needed) = self.max_load.filter(|_| !lacks_space) {
             reasons.push(format!("the smallest maximum load that repairs all is {needed}"));
         } else if let Some(proof) = &self.unsatisfiable {
             reasons.push(proof.to_string());

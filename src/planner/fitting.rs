@@ -42,6 +42,7 @@ impl<'a> Task<'a> {
         {
             proof.max_load = Some(bisect(1, load - 1, fits));
         }
+        proof.lacks_space |= proof.max_load.is_some_and(|load| topology.has_disk_limit_below(load));
         Err(RebalanceError::Unsatisfiable(proof))
     }
 

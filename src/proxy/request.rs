@@ -258,6 +258,7 @@ impl Request {
             | Self::Leave { .. }
             | Self::Properties { .. }
             | Self::Meta0Services
+            | Self::Meta0(Meta0Request::ServicesWithStats { .. })
             | Self::Announce { .. }
             | Self::Vacuum { .. }
             | Self::Admin(

@@ -77,7 +77,7 @@ impl Case<'_> {
 
     /// Applies one setting. `None` if it contradicts the rules.
     fn set(&mut self, setting: &Setting) -> Option<()> {
-        let Self { topology, options, wish, .. } = self;
+        let Self { mapping, topology, options, wish, .. } = self;
         let rules = &mut options.rules;
         match setting {
             Setting::Rebalance(drained) => self.switch_to_rebalance(drained),
@@ -91,7 +91,9 @@ impl Case<'_> {
             Setting::ClusterLevel => *rules = rules.cluster_level(),
             Setting::Degradation(lost) => *rules = rules.degradation(*lost).ok()?,
             Setting::Replicas(replicas) => *rules = rules.with_replicas(*replicas).ok()?,
-            Setting::MaxLoad(load) => *topology = topology.with_max_loads_raised(*load).into(),
+            Setting::MaxLoad(load) => {
+                *topology = topology.with_stated_max_loads_raised(*load).into();
+            }
             Setting::Open(loads) => {
                 let disks = topology.select_all(loads.keys()).ok()?;
                 let open = |disk: Service| {
@@ -121,7 +123,9 @@ impl Case<'_> {
                 let locked = topology.select_all(names).ok()?;
                 *topology = topology.with_each(&locked, unlock).into();
             }
-            Setting::Add(additions) => *topology = topology.with_additions(additions)?.into(),
+            Setting::Add(additions) => {
+                *topology = topology.with_additions(additions)?.with_space_for(mapping).into();
+            }
         }
         Some(())
     }
@@ -292,6 +296,19 @@ impl Case<'_> {
 
     pub(super) const fn is_limited(&self) -> bool {
         self.options.max_moves.is_some() || self.options.max_moves_per_base.is_some()
+    }
+
+    pub(super) fn has_stated_max_loads(&self) -> bool {
+        self.topology.services().iter().any(|service| service.max_load().is_some())
+    }
+
+    /// The plan with the name of its namespace, and with the size of a base.
+    pub(super) fn labelled(&self, plan: Plan) -> Plan {
+        let plan = plan.with_base_size(self.topology.base_size());
+        match &self.shared.namespace {
+            Some(name) => plan.with_namespace(name),
+            None => plan,
+        }
     }
 
     /// Whether services or bases keep their replicas.

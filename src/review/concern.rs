@@ -35,6 +35,8 @@ pub enum Concern {
     WithoutQuorum,
     /// Replicas are missing, and the cluster has room only for their repair, or for a part of it.
     NoRoom,
+    /// A disk gets more than 95% full, or can if the size of a base is unknown.
+    Overfill,
     /// Bases are missing after the plan.
     Missing,
     /// Another plan is running or was interrupted, or the mapping looks like it.
@@ -70,6 +72,8 @@ pub enum Concern {
     Limit,
     /// Problems are left, or there is no plan.
     Unfinished,
+    /// Disks are nearly full now.
+    NearlyFull,
     /// A check finds invalid bases, since new domains have tightened a default cap.
     NewDomain,
     /// Some services are far fuller than the others: their fair shares are higher, or the plan raises
@@ -113,11 +117,13 @@ impl Concern {
             Self::EmptyStart | Self::NewBases | Self::LastCopies | Self::Running => Blocks::Repair,
             Self::DataLoss | Self::LargerDataLoss | Self::QuorumLoss | Self::LargerLoss | Self::Waves
             | Self::Evacuation | Self::Waiting | Self::WithoutQuorum | Self::Missing | Self::Removals
-            | Self::Room | Self::NoSize | Self::OddWeight | Self::Location | Self::Peak | Self::Gone => Blocks::Step,
+            | Self::Room | Self::NoSize | Self::OddWeight | Self::Location | Self::Peak | Self::Gone
+            | Self::Overfill => Blocks::Step,
             Self::Unfinished => Blocks::StalledStep,
             Self::NoRoom => Blocks::Plan,
             Self::Absent | Self::LooseCap | Self::DataAtRisk | Self::WorstLoss | Self::Limit
-            | Self::NewDomain | Self::Load | Self::Balance | Self::EmptyHost | Self::Refill | Self::Hold => Blocks::Nothing,
+            | Self::NewDomain | Self::Load | Self::Balance | Self::EmptyHost | Self::Refill | Self::Hold
+            | Self::NearlyFull => Blocks::Nothing,
         }
     }
 
@@ -144,6 +150,7 @@ impl Concern {
             Self::Waiting => "waiting",
             Self::WithoutQuorum => "without_quorum",
             Self::NoRoom => "no_room",
+            Self::Overfill => "overfill",
             Self::Missing => "missing",
             Self::Running => "running",
             Self::Removals => "removals",
@@ -158,6 +165,7 @@ impl Concern {
             Self::WorstLoss => "worst_loss",
             Self::Limit => "limit",
             Self::Unfinished => "unfinished",
+            Self::NearlyFull => "space",
             Self::NewDomain => "new_domain",
             Self::Load => "load",
             Self::Balance => "balance",

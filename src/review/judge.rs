@@ -46,10 +46,7 @@ impl Case<'_> {
             only_repairs: self.only_repairs(&plan),
             repair: None,
             safety: Safety::new(before, result, &plan, &judged),
-            plan: match &self.shared.namespace {
-                Some(name) => plan.with_namespace(name),
-                None => plan,
-            },
+            plan: self.labelled(plan),
             verdict: Verdict::NotOk,
             mistakes: Vec::new(),
             drawbacks: Vec::new(),

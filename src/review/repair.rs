@@ -112,15 +112,13 @@ impl Case<'_> {
         }
         left_out.retain(case.may_change());
         let options = case.decommission_options(&case.holding(&left_out));
-        let (mut plan, without_room) =
+        let (plan, without_room) =
             self.mapping.decommission_within_room(&self.topology, &lost, &options)?;
         if plan.is_empty() && !lost.is_empty() {
             return None;
         }
 
-        if let Some(name) = &self.shared.namespace {
-            plan = plan.with_namespace(name);
-        }
+        let plan = self.labelled(plan);
         Some(Repair {
             services: self.whole_domains(&lost),
             plan: plan.cut(MoveLimits::of(&self.options), self.mapping, &self.topology),

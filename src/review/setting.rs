@@ -33,9 +33,9 @@ pub enum Setting {
     Degradation(u16),
     /// [`Rules::with_replicas`](crate::Rules::with_replicas).
     Replicas(u16),
-    /// Raise all lower maximum loads to this number.
+    /// Raise all lower maximum loads to this number. The limits of the disks stay.
     MaxLoad(u64),
-    /// Open nearly full disks by a maximum load for each, by address. At its present load, a disk can swap bases.
+    /// A maximum load for each of some nearly full disks, by address. This opens them, so they can swap bases.
     Open(BTreeMap<String, NonZeroU32>),
     /// The maximum number of moves.
     MaxMoves(usize),

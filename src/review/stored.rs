@@ -1,6 +1,7 @@
 //! The warnings of a plan that was made earlier.
 
 use super::case::{Case, Shared};
+use super::findings::{full_receivers, overfill, peak};
 use super::{Drawback, Wish};
 use crate::cluster::Topology;
 use crate::mapping::PrefixMapping;
@@ -40,5 +41,13 @@ impl Plan {
         let review = case.judge(feasible).ranked();
 
         Ok(review.warnings().cloned().map(Drawback::without_proposals).collect())
+    }
+
+    /// The warnings about the receivers of a stored plan, by the disks and the maximum loads of today: those that are
+    /// nearly full or would get so, and those that would exceed their maximums. `mapping` is that before the plan.
+    #[must_use]
+    pub fn load_warnings(&self, mapping: &PrefixMapping, topology: &Topology) -> Vec<Drawback> {
+        let disks = full_receivers(self, topology).or_else(|| overfill(self, mapping, topology));
+        disks.into_iter().chain(peak(self, mapping, topology)).collect()
     }
 }

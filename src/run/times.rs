@@ -108,3 +108,6 @@ pub(super) const RATE_SLACK: Duration = Duration::from_millis(100);
 /// The least time for which a silent rdir service isn't asked. Otherwise each container would wait
 /// for that service.
 pub(super) const RDIR_REST: Duration = Duration::from_secs(10);
+
+/// The minimum time between two readings of the free space. Each makes the conscience list all statistics.
+pub(super) const SPACE_INTERVAL: Duration = Duration::from_secs(60);

@@ -343,7 +343,7 @@ def bounds(lower, moves, bound, most, hard):  # Whether a limited plan may claim
 def verify(services, mapping, plan):  # The three lines on a plan that is what it says.
     (*known, ids), plan = read_services(read(services)), read(plan)
     needed = ALWAYS | GOAL if plan["command"] in ("rebalance", "decommission") else ALWAYS
-    require(needed <= {*plan} <= needed | MAYBE[plan["command"]] | {"renamed", "starting_empty", "steps"}
+    require(needed <= {*plan} <= needed | MAYBE[plan["command"]] | {"renamed", "starting_empty", "steps", "namespace", "base_size"}
             and {*plan.get("starting_empty", ())} <= {it["base"] for wave in plan["waves"] for it in
             wave} and plan["format"] == "meta0-plan/1" and plan["digits"] in range(5),
             "the plan is malformed", ValueError)

@@ -10,6 +10,7 @@ mod damaged;
 mod defect;
 mod deletions;
 mod destroyed;
+mod disks;
 mod draining;
 mod empty_starts;
 mod every_fault;

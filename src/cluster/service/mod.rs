@@ -1,6 +1,7 @@
 //! Services: the meta1 servers that hold the bases.
 
 mod closed;
+mod free_space;
 mod sizes;
 
 use std::fmt;
@@ -15,6 +16,7 @@ use crate::cluster::location::Location;
 use crate::cluster::size::{Size, Unit};
 use crate::util::{Shown, padded};
 
+pub(crate) use free_space::FreeSpace;
 pub(crate) use sizes::{WeightOrigin, has_unweighed, scale_weights, weigh_by_sizes};
 
 /// A meta1 server: its address, location, score and state.
@@ -77,10 +79,15 @@ pub struct Service {
     weight: NonZeroU16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_load: Option<NonZeroU32>,
-    /// The whole per cent of the volume that are free, if it is nearly full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    free_space: Option<u8>,
-    /// Whether the volume is nearly full, and `max_load` is that of a rack, a site or all services.
+    free_space: Option<FreeSpace>,
+    /// The load at the time of `free_space`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    measured_load: Option<u32>,
+    /// The load at which its disk is full. With 0, no base fits, and the service is closed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    disk_limit: Option<u32>,
+    /// Whether `max_load` is that of a rack, a site or all services. This matters only with a statistic.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     common_max_load: bool,
     /// In the topology of a plan or a check: the load of a closed service, if it is below its plain band.
@@ -195,6 +202,8 @@ impl Service {
             weight: default_weight(),
             max_load: None,
             free_space: None,
+            measured_load: None,
+            disk_limit: None,
             common_max_load: false,
             closed_at: None,
             shared_by: NonZeroU16::MIN,
@@ -328,7 +337,8 @@ impl Service {
     ///
     /// Its [share](crate::reports::Shares) and its band end there, and other services get the rest. No plan
     /// ends with more bases on the service, unless it had them before. If the replicas don't fit,
-    /// the error has the smallest maximum that works. A maximum opens a nearly [full](Service::with_free_space) disk.
+    /// the error has the smallest maximum that works. A maximum opens a nearly [full](Service::with_free_space) disk,
+    /// and replaces the [limit of its free space](crate::Topology::with_base_size).
     ///
     /// # Examples
     ///
@@ -409,7 +419,7 @@ impl Service {
     /// The smaller of a load and the highest one that a plan may leave.
     pub(crate) fn limit(&self, load: u64) -> u64 {
         let load = self.closed_at.map_or(load, |closed_at| load.min(closed_at.into()));
-        self.max_load.map_or(load, |max_load| load.min(max_load.get().into()))
+        self.maximum().map_or(load, |maximum| load.min(maximum.get().into()))
     }
 
     /// Whether the service is up. Bases can be copied only from services that are up.

@@ -84,6 +84,11 @@ impl Service {
         part_of(self.unscaled_weight(), self.shared_by)
     }
 
+    /// The number of services that share its size.
+    pub(crate) const fn shared_by(&self) -> u16 {
+        self.shared_by.get()
+    }
+
     /// Whether the service is as its caller has made it, so that no size has affected its weight.
     fn is_unweighed(&self) -> bool {
         let is_plain = matches!(self.weight_origin, WeightOrigin::Plain | WeightOrigin::Blank);

@@ -23,7 +23,7 @@ use self::keys::SizeKey;
 use self::numbers::Marks;
 use self::sizes::{Candidates, Place};
 use super::location::Location;
-use super::service::{Service, WeightOrigin};
+use super::service::{FreeSpace, Service, WeightOrigin};
 use super::size::Size;
 use super::topology::ip_of;
 use crate::util::{Brief, Limit, Scalar, byte_offset, debug_struct};
@@ -282,12 +282,12 @@ impl ServiceList {
             .with_slots(fields.get(&["tag.slots", "Slots", "slots"]).text())
             .with_up(read_up(address, fields)?)
             .with_weight(read_weight(address, fields)?)
-            .with_free_space(if score <= 0 && is_locked(fields) {
-                100
-            } else {
-                read_free_space(fields)
-            })
+            .with_statistic(read_free_space(fields))
             .with_max_load(read_max_load(address, fields)?);
+        // An operator has chosen this score, so it isn't that of a full disk.
+        if score <= 0 && is_locked(fields) && service.is_nearly_full() {
+            service = service.with_statistic(None);
+        }
         if fields.first(&WEIGHT_KEYS) == Some(Field::Absent) {
             service.unset_number(WeightOrigin::Blank);
         }
@@ -409,16 +409,14 @@ fn read_up(address: &str, fields: &Fields<'_>) -> Result<bool, ServiceListError>
     }
 }
 
-/// The whole per cent that are free, or 100 without this statistic.
-fn read_free_space(fields: &Fields<'_>) -> u8 {
+fn read_free_space(fields: &Fields<'_>) -> Option<FreeSpace> {
     let tag = fields.tags().find(|(key, _)| *key == "stat.space").map(|(_, field)| field);
     let (Field::Text(text) | Field::Other(text)) =
         tag.unwrap_or_else(|| fields.get_or_part("free_space", "Stats", "stat.space"))
     else {
-        return 100;
+        return None;
     };
-    let Ok(percent @ 0.0..) = text.parse::<f64>() else { return 100 };
-    (0..Service::LOW_SPACE).find(|&whole| percent < f64::from(whole + 1)).unwrap_or(100)
+    FreeSpace::new(text.parse().ok()?)
 }
 
 const WEIGHT_KEYS: [&str; 2] = ["weight", "Weight"];

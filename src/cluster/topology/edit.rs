@@ -124,6 +124,12 @@ impl Topology {
         edited
     }
 
+    /// The topology with edited services. `edit` must keep their order, names and locations.
+    pub(crate) fn with_edited(mut self, edit: impl FnOnce(&mut [Service])) -> Self {
+        edit(Arc::make_mut(&mut self.services).as_mut_slice());
+        self
+    }
+
     /// The same topology with one more service.
     ///
     /// Takes `O(services * log(services))`, since the domains are computed again.
@@ -156,8 +162,8 @@ impl Topology {
     }
 
     fn with_rules_of(self, other: &Self) -> Self {
-        let Self { joining, gaps, .. } = other.clone();
-        Self { joining, gaps, ..self }.with_named_caps(other.named_caps().clone())
+        let Self { joining, gaps, base_size, .. } = other.clone();
+        Self { joining, gaps, base_size, ..self }.with_named_caps(other.named_caps().clone())
     }
 
     /// The same topology without some services, as if they had never been listed.

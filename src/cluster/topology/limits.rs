@@ -7,9 +7,9 @@ use std::num::{NonZeroU16, NonZeroU32};
 use std::sync::Arc;
 
 use super::{Domain, Topology, TopologyError};
-use crate::cluster::ServiceIndex;
 use crate::cluster::location::Level;
 use crate::cluster::rules::Rules;
+use crate::cluster::{Service, ServiceIndex};
 use crate::util::bisect;
 
 /// The caps of single domains.
@@ -118,9 +118,15 @@ impl Topology {
         }
     }
 
-    /// Whether a service has a [maximum load](crate::Service::with_max_load).
+    /// Whether a service has a [maximum load](crate::Service::with_max_load), or its disk limits it.
     pub(crate) fn has_max_loads(&self) -> bool {
-        self.services.iter().any(|service| service.max_load().is_some())
+        self.services.iter().any(|service| service.maximum().is_some())
+    }
+
+    /// Whether the disk of an available service is full below this load.
+    pub(crate) fn has_disk_limit_below(&self, load: u64) -> bool {
+        let available = self.services.iter().filter(|service| service.is_available());
+        available.filter_map(Service::disk_limit).any(|limit| u64::from(limit.get()) < load)
     }
 
     /// Whether the load of a closed service limits its share.
@@ -138,13 +144,20 @@ impl Topology {
     }
 
     pub(crate) fn without_max_loads(&self) -> Self {
-        self.with_each(self.by_location(), |service| service.with_common_max_load(None))
+        self.with_each(self.by_location(), |service| {
+            service.with_common_max_load(None).with_disk_limit_raised(None)
+        })
     }
 
-    /// The same topology, in which all maximum loads below `least` rise to it.
+    /// The same topology, in which all maximum loads below `least` rise to it, also the limits of the disks.
     pub(crate) fn with_max_loads_raised(&self, least: u64) -> Self {
-        let least = u32::try_from(least).unwrap_or(u32::MAX);
-        let least = NonZeroU32::new(least).unwrap_or(NonZeroU32::MIN);
+        let raise = |service: Service| service.with_disk_limit_raised(Some(as_max_load(least)));
+        self.with_stated_max_loads_raised(least).with_each(self.by_location(), raise)
+    }
+
+    /// The same for the stated maximum loads alone.
+    pub(crate) fn with_stated_max_loads_raised(&self, least: u64) -> Self {
+        let least = as_max_load(least);
         let raised = self.with_each(self.by_location(), |service| {
             let max_load = service.max_load().map(|max_load| max_load.max(least));
             service.with_common_max_load(max_load)
@@ -161,4 +174,8 @@ impl Topology {
         // No maximum load is below 1, so a rise to 1 leaves the rejected topology.
         bisect(1, bases as u64, |load| fits(&self.with_max_loads_raised(load)))
     }
+}
+
+fn as_max_load(load: u64) -> NonZeroU32 {
+    NonZeroU32::new(load.try_into().unwrap_or(u32::MAX)).unwrap_or(NonZeroU32::MIN)
 }

@@ -1,5 +1,6 @@
 //! The topology: the services of a cluster, and the domains that they form.
 
+mod disks;
 mod domain;
 mod edit;
 mod error;
@@ -21,6 +22,7 @@ use std::sync::Arc;
 
 use self::limits::NamedCaps;
 use self::names::NameIndex;
+use super::bytes::Bytes;
 use super::location::{Level, Location};
 use super::service::{Service, ServiceIndex};
 use crate::util::{Place, distinct_sorted};
@@ -28,6 +30,9 @@ use crate::util::{Place, distinct_sorted};
 pub use domain::Domain;
 pub use error::TopologyError;
 
+#[cfg(feature = "review")]
+pub(crate) use disks::Disk;
+pub(crate) use disks::Disks;
 pub(crate) use error::unknown_names;
 pub(crate) use names::ip_of;
 pub(crate) use planned::JoiningRules;
@@ -39,7 +44,8 @@ pub use planned::service_label;
 /// strings and domains.
 ///
 /// With serde, a topology is the list of its services. If it has [caps](Topology::with_at_most), values of a
-/// rules file for [planned services](Topology::imagine), or [gaps](Topology::with_states_of), the first
+/// rules file for [planned services](Topology::imagine), [gaps](Topology::with_states_of) or the
+/// [size of a base](Topology::with_base_size), the first
 /// service has them under the key `topology`. Readers of services ignore this key. Equality compares all this.
 ///
 /// # Examples
@@ -71,6 +77,7 @@ pub struct Topology {
     /// `None` unless a rules file has made the topology.
     joining: Option<Arc<JoiningRules>>,
     gaps: states::Gaps,
+    base_size: Option<Bytes>,
 }
 
 /// The order of the services by location, and their domains.
@@ -198,6 +205,7 @@ impl Topology {
             caps: Arc::default(),
             joining: None,
             gaps: states::Gaps::default(),
+            base_size: None,
         }
     }
 

@@ -83,7 +83,7 @@ impl Service {
             .with_up(other.is_up())
             .with_score(other.score())
             .with_put_locked(other.is_put_locked())
-            .with_free_space_of(other);
+            .with_statistic(other.free_space());
         match other.id() {
             Some(id) if updated.id().is_none() => updated.with_id(id),
             _ => updated,

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::states::Gaps;
 use super::{JoiningRules, Topology};
+use crate::cluster::bytes::Bytes;
 use crate::cluster::decimal_weight::DecimalWeight;
 use crate::cluster::location::Location;
 use crate::cluster::service::Service;
@@ -35,6 +36,8 @@ struct RulesEntry {
     joining: Option<Joining>,
     #[serde(skip_serializing_if = "Option::is_none")]
     gaps: Option<Gaps>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    base_size: Option<Bytes>,
 }
 
 /// The values of [`JoiningRules`] that a planned service gets.
@@ -56,13 +59,23 @@ struct DomainWeight {
 impl RulesEntry {
     fn of(topology: &Topology) -> Self {
         let gaps = Some(&topology.gaps).filter(|&gaps| *gaps != Gaps::default()).cloned();
-        Self { at_most: topology.named_caps().clone(), joining: Joining::of(topology), gaps }
+        Self {
+            at_most: topology.named_caps().clone(),
+            joining: Joining::of(topology),
+            gaps,
+            base_size: topology.base_size,
+        }
     }
 
     fn apply(self, topology: Topology) -> Topology {
         let joining = self.joining.map(|joining| joining.into_rules().into());
-        Topology { joining, gaps: self.gaps.unwrap_or_default(), ..topology }
-            .with_named_caps(self.at_most)
+        Topology {
+            joining,
+            gaps: self.gaps.unwrap_or_default(),
+            base_size: self.base_size,
+            ..topology
+        }
+        .with_named_caps(self.at_most)
     }
 }
 
@@ -126,6 +139,8 @@ struct KnownKeys {
     weight: Value,
     max_load: Value,
     free_space: Value,
+    measured_load: Value,
+    disk_limit: Value,
     common_max_load: Value,
     shared_by: Value,
     size: Value,
@@ -140,6 +155,7 @@ struct KnownKeys {
     at_most: Value,
     joining: Value,
     gaps: Value,
+    base_size: Value,
 }
 
 impl<'de> Deserialize<'de> for Entry {
@@ -191,6 +207,7 @@ impl fmt::Debug for Topology {
             .field("at_most", &Brief(self.named_caps()))
             .field("joining", &Joining::of(self))
             .field("gaps", &self.gaps)
+            .field("base_size", &self.base_size)
             .finish_non_exhaustive()
     }
 }

@@ -33,12 +33,6 @@ impl Topology {
         Some((text, [small, large]))
     }
 
-    /// The topology with edited services. `edit` must keep their order, names and locations.
-    pub(crate) fn with_edited(mut self, edit: impl FnOnce(&mut [Service])) -> Self {
-        edit(Arc::make_mut(&mut self.services).as_mut_slice());
-        self
-    }
-
     /// Gives the weights of old services to their replacements, unless these have their own. If the
     /// old weights differ, the services are paired in the order of their locations.
     pub(crate) fn with_inherited_weights(

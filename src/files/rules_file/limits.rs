@@ -217,7 +217,7 @@ impl Naming<'_> {
         by_name.remove(ALL_SERVICES);
         let about = |error: InputError| error.about(RuleKey::MaxLoad);
         let named = self.by_service(&by_name).map_err(about)?;
-        if topology.services().iter().any(|service| service.low_space().is_some()) {
+        if topology.has_statistics() {
             by_name.retain(|name, _| !self.is_wider_than_a_host(name));
         }
         let own = self.by_service(&by_name).map_err(about)?;
@@ -232,7 +232,8 @@ impl Naming<'_> {
                     (None, Some(listed)) if is_full => service
                         .clone()
                         .with_common_max_load(Some(wide_max.map_or(listed, |max| max.min(listed)))),
-                    (None, listed) => service.clone().with_common_max_load(wide_max.or(listed)),
+                    (None, _) if wide_max.is_none() => continue,
+                    (None, _) => service.clone().with_max_load(None).with_common_max_load(wide_max),
                 };
             }
         }))

@@ -27,8 +27,9 @@ use self::values::{
     read_replicas, read_some_parsed, read_weights,
 };
 use crate::cluster::{
-    Base, Digits, InputError, Level, ListOptions, LoadLevel, Location, MinDist, MissingLocation,
-    RuleKey, Rules, RulesError, RulesObject, Size, Tolerance, Topology, read_services,
+    Base, Bytes, Digits, InputError, Level, ListOptions, LoadLevel, Location, MinDist,
+    MissingLocation, RuleKey, Rules, RulesError, RulesObject, Size, Tolerance, Topology,
+    read_services,
 };
 use crate::mapping::{Naming, PrefixMapping};
 use crate::options::RebalanceOptions;
@@ -64,6 +65,9 @@ pub struct RulesFile {
     /// take all stated caps back.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_most: Option<Caps>,
+    /// The [size of a base](Topology::with_base_size).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base_size: Option<Bytes>,
     /// How many domains of the level can fail while every base keeps its quorum.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "read_some_parsed")]
     pub degradation: Option<Degradation>,
@@ -242,7 +246,7 @@ impl RulesFile {
         // The pattern names every field, so a new key can't be forgotten here.
         #[rustfmt::skip]
         let Self {
-            at_most, degradation, digits, drained, held, held_bases, level, location,
+            at_most, base_size, degradation, digits, drained, held, held_bases, level, location,
             location_from_address, max_load, min_dist, namespace, proxies, replicas, size, spread,
             tolerance, weight, weight_from,
         } = later.clone();
@@ -255,6 +259,7 @@ impl RulesFile {
         if is_other_namespace || !proxies.is_empty() {
             self.proxies = proxies;
         }
+        self.base_size = base_size.or(self.base_size);
         self.degradation = degradation.or(self.degradation);
         self.digits = digits.or(self.digits);
         self.level = level.or(self.level);

@@ -98,7 +98,7 @@ impl<'a> Receiver<'a> {
 
 /// The number of bases that a service can take in addition to those that it has in `reserved`.
 fn unreserved_room(service: &Service, reserved: &PrefixMapping) -> u64 {
-    let Some(max_load) = service.max_load() else { return u64::MAX };
+    let Some(max_load) = service.maximum() else { return u64::MAX };
     let reserved_load = reserved.managed_bases(service.address()).count();
     u64::from(max_load.get()).saturating_sub(reserved_load as u64)
 }

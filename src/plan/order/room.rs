@@ -29,6 +29,7 @@ pub(super) struct Load {
     /// The remaining urgent moves to it.
     pub(super) urgent: i64,
     pub(super) maximum: i64,
+    pub(super) is_nearly_full: bool,
     pub(super) weight: u16,
     /// The number of moves of the plan to this service.
     pub(super) copies: u32,
@@ -46,6 +47,7 @@ impl Load {
         reserved: 0,
         urgent: 0,
         maximum: i64::MAX,
+        is_nearly_full: false,
         weight: 1,
         copies: 0,
         gives: false,
@@ -124,6 +126,7 @@ impl Room {
             let service = topology.at(index);
             load.weight = service.weight().get();
             load.maximum = signed(service.limit(u64::MAX));
+            load.is_nearly_full = service.is_nearly_full();
             if load.is_relay() {
                 let band =
                     shares.map_or(load.end, |shares| signed(shares.service_band(index).ceil));

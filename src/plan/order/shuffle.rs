@@ -21,6 +21,7 @@ pub(super) struct Shuffle {
 /// How urgently a service has to give a replica away. The greatest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Fullness {
+    relieves_full_disk: bool,
     is_above_max_load: bool,
     /// Otherwise it only passes replicas on, which takes two moves for one.
     ends_emptier: bool,
@@ -77,6 +78,7 @@ impl Shuffle {
             let then = load.now - *given;
             *given += 1;
             let fullness = Fullness {
+                relieves_full_disk: load.is_nearly_full && then > load.end,
                 is_above_max_load: then > load.maximum,
                 ends_emptier: then > load.end,
                 load_for_weight: (then << 32) / i64::from(load.weight),

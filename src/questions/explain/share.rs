@@ -12,7 +12,7 @@ use std::num::NonZeroU16;
 use serde::Serialize;
 
 use super::Context;
-use crate::check::space::figure;
+use crate::cluster::figure;
 use crate::cluster::{DecimalWeight, Domain, Level, Ratio, ServiceIndex};
 use crate::placement::FullDomain;
 use crate::placement::room::Room;
@@ -178,7 +178,7 @@ impl Portion {
             weights: is_weighted.then_some(weights),
             water: water.times(weight.get()),
             share: context.share(service),
-            at_max_load: is_limited && full.is_none() && topology.at(service).max_load().is_some(),
+            at_max_load: is_limited && full.is_none() && topology.at(service).maximum().is_some(),
             full,
             full_elsewhere: lowest.and_then(limit_of),
         }

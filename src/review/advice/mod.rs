@@ -195,6 +195,11 @@ impl<'a> Case<'a> {
     ) -> Result<Trial<'a>, String> {
         let case = self.with(&proposal.settings).ok_or("the settings contradict the rules")?;
         let review = case.assess().map_err(|error| error.to_string())?;
+        let overfill =
+            |review: &Review| review.find(Concern::Overfill).map(|warning| warning.bases);
+        if overfill(&review) > overfill(old) && case.overflows(&review) {
+            return Err("a disk would overflow".to_owned());
+        }
         let promise = promise::Promise { case: self, drawback, proposal: &proposal };
         let Some(effect) = promise.achieved_effect(old, &review) else {
             return Err(promise.obstacle(old, &review));

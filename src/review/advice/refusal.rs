@@ -275,7 +275,7 @@ impl<'a> Case<'a> {
     fn is_way_out(&self, settings: &[Setting], review: &Review) -> bool {
         // To hold services and then change nothing is the same as not to plan.
         let only_holds = holds_services(settings) && review.plan.is_empty();
-        !only_holds && self.empties_services(review)
+        !only_holds && self.empties_services(review) && !self.overflows(review)
     }
 
     /// The settings that led to this case, each time with a remedy of its error.

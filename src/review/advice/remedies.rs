@@ -54,7 +54,7 @@ impl Case<'_> {
             remedies.push(vec![Setting::NoHold]);
         }
         remedies.extend(singles(self.holds()));
-        if let Some(load) = proof.max_load {
+        if let Some(load) = proof.max_load.filter(|_| self.has_stated_max_loads()) {
             remedies.push(vec![Setting::MaxLoad(load)]);
         }
         remedies.extend(singles(self.grown_caps()));

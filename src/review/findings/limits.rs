@@ -1,4 +1,4 @@
-//! The maximum loads, holds and closed services that leave too little room: for a repair, or under the default
+//! The maximum loads, disks, holds and closed services that leave too little room: for a repair, or under the default
 //! caps.
 
 use std::collections::BTreeMap;
@@ -7,13 +7,15 @@ use std::num::NonZeroU32;
 use itertools::Itertools;
 
 use super::caps::preventable_loss;
-use crate::cluster::Topology;
+use crate::cluster::Service;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Proposal, Review, Setting};
+use crate::util::bisect;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Limit {
     MaxLoads,
+    FreeSpace,
     Holds,
     PutLocks,
     FullDisks,
@@ -23,6 +25,7 @@ impl Limit {
     const fn name(self) -> &'static str {
         match self {
             Self::MaxLoads => "the maximum loads",
+            Self::FreeSpace => "the limits of the disks",
             Self::Holds => "the holds",
             Self::PutLocks => "the put locks",
             Self::FullDisks => "the nearly full disks",
@@ -70,16 +73,23 @@ impl Case<'_> {
             );
         };
 
-        let warning = Drawback::about_bases(
-            Concern::NoRoom,
-            bases,
-            "can't be repaired under the maximum loads",
-        );
-        let text = "the maximum loads leave room only to replace the replicas that are down";
+        let (predicate, text) = if proof.lacks_space {
+            (
+                "can't be repaired within the free space of the disks",
+                "the disks have space only to replace the replicas that are down",
+            )
+        } else {
+            (
+                "can't be repaired under the maximum loads",
+                "the maximum loads leave room only to replace the replicas that are down",
+            )
+        };
+        let warning = Drawback::about_bases(Concern::NoRoom, bases, predicate);
         let warning = warning.unwrap_or_else(|| Drawback::new(Concern::NoRoom, text));
-        let raise =
-            Proposal::new([Setting::MaxLoad(max_load)], "is the smallest maximum that repairs all");
-        Some(warning.with_proposals(swaps.into_iter().chain([raise])))
+        let raise = self.has_stated_max_loads().then(|| {
+            Proposal::new([Setting::MaxLoad(max_load)], "is the smallest maximum that repairs all")
+        });
+        Some(warning.with_proposals(swaps.into_iter().chain(raise)))
     }
 
     /// The worst loss that harms bases only because limits force them above the default caps. It names the fewest
@@ -94,6 +104,12 @@ impl Case<'_> {
         let case = if self.wish.is_check() { self.with(&[Setting::NoHold])? } else { self.clone() };
         let bases = self.mapping.num_bases();
         let fits = |case: &Self, limits: &[Limit], max_load| {
+            let mut case = case.clone();
+            if limits.contains(&Limit::FreeSpace) {
+                let unlimited = |service: Service| service.with_disk_limit_raised(None);
+                case.topology =
+                    case.topology.with_each(case.topology.by_location(), unlimited).into();
+            }
             let free = case.with(&case.lifting(limits, max_load));
             free.is_some_and(|free| !free.in_force(self.options.rules).is_loosened())
         };
@@ -103,11 +119,12 @@ impl Case<'_> {
         let limits = sets
             .find(|limits| fits(&case, limits, bases as u64))
             .filter(|limits| !limits.is_empty());
-        let is_enough = |raised: &Topology| {
-            let raised = Case { topology: raised.clone().into(), ..case.clone() };
-            limits.as_ref().is_some_and(|limits| fits(&raised, limits, 0))
+        let max_load = match &limits {
+            Some(limits) if limits.contains(&Limit::MaxLoads) => {
+                bisect(1, bases as u64, |load| fits(&case, limits, load))
+            }
+            _ => bases as u64,
         };
-        let max_load = self.topology.smallest_max_load(bases, is_enough);
 
         let limits = limits.unwrap_or(all);
         if limits.is_empty() {
@@ -117,13 +134,17 @@ impl Case<'_> {
             self.as_rebalance().into_iter().chain(case.lifting(&limits, max_load)).collect_vec();
         let names = limits.iter().map(|limit| limit.name()).join(" and ");
         let reason = format!("{names} leave too little room for the default cap {level}={cap}");
-        Some(note.because(reason).with_proposals([Proposal::new(settings, effect)]))
+        // No setting makes a disk larger.
+        let proposal =
+            (!limits.contains(&Limit::FreeSpace)).then(|| Proposal::new(settings, effect));
+        Some(note.because(reason).with_proposals(proposal))
     }
 
     fn limits(&self) -> Vec<Limit> {
         let topology = &self.topology;
         let limits = [
-            (Limit::MaxLoads, topology.has_max_loads()),
+            (Limit::MaxLoads, self.has_stated_max_loads()),
+            (Limit::FreeSpace, topology.has_disk_limit_below(u64::MAX)),
             (Limit::Holds, !self.options.hold.is_empty()),
             (Limit::PutLocks, topology.put_locked().next().is_some()),
             (
@@ -138,6 +159,7 @@ impl Case<'_> {
     fn lifting(&self, limits: &[Limit], max_load: u64) -> Vec<Setting> {
         let setting = |limit: &Limit| match limit {
             Limit::MaxLoads => Some(Setting::MaxLoad(max_load)),
+            Limit::FreeSpace => None,
             Limit::Holds => Some(Setting::NoHold),
             Limit::PutLocks => Some(Setting::Unlock),
             Limit::FullDisks => self.opening(),

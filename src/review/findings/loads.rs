@@ -2,40 +2,54 @@
 
 use super::losses::replicas_down;
 use crate::check::{CheckReport, ServiceLoad};
-use crate::cluster::{Level, service_label};
+use crate::cluster::{Level, Topology, service_label};
 use crate::mapping::PrefixMapping;
+use crate::plan::Plan;
 use crate::review::case::Case;
 use crate::review::{Concern, Drawback, Review};
 use crate::util::{Shown, grouped, plural};
 
-/// Warns of services that the order of a plan takes above their maximum loads.
-pub(super) fn peak(mapping: &PrefixMapping, review: &Review) -> Option<Drawback> {
-    let Review { plan, topology, .. } = review;
-    if !topology.has_max_loads() {
+/// Warns of services that a plan takes above their maximum loads. A new plan does that only on its way.
+pub(in crate::review) fn peak(
+    plan: &Plan,
+    mapping: &PrefixMapping,
+    topology: &Topology,
+) -> Option<Drawback> {
+    if plan.is_empty() || !topology.has_max_loads() {
         return None;
     }
-    let max_load =
-        |name| topology.find(name).map_or(u64::MAX, |at| topology.at(at).limit(u64::MAX));
-    let mut peaks = plan.peak_loads(mapping);
-    peaks.retain(|&(name, peak)| peak as u64 > max_load(name));
-    let &(name, peak) =
-        peaks.iter().rev().max_by_key(|(name, peak)| *peak as u64 - max_load(name))?;
+    let mut peaks = Vec::new();
+    for (service, loads) in
+        topology.services().iter().zip(plan.service_loads(topology, &mapping.loads_on(topology)))
+    {
+        let max_load = service.max_load().map_or(u64::MAX, |max_load| max_load.get().into());
+        if loads.peak > loads.before.max(max_load) {
+            peaks.push((service.address(), loads, max_load));
+        }
+    }
+    let &(name, loads, max_load) =
+        peaks.iter().rev().max_by_key(|(_, loads, max_load)| loads.peak - max_load)?;
 
     let fact = format!(
         "{} holds {} while the plan runs, above its maximum of {}",
         Shown(service_label(name)),
-        plural(peak, "base"),
-        grouped(max_load(name))
+        plural(loads.peak, "base"),
+        grouped(max_load)
     );
+    let is_known = plan
+        .max_loads()
+        .any(|(address, known)| address == name && u64::from(known.get()) <= max_load);
+    let cause = if is_known {
+        "it gets replicas before it gives others away"
+    } else {
+        "the plan wasn't made for this maximum"
+    };
     let reason = match peaks.len() - 1 {
-        0 => "it gets replicas before it gives others away".to_owned(),
-        others => format!(
-            "like {}, it gets replicas before it gives others away",
-            plural(others, "further service")
-        ),
+        0 => cause.to_owned(),
+        others => format!("like {}, {cause}", plural(others, "further service")),
     };
     let warning = Drawback::new(Concern::Peak, fact).because(reason);
-    Some(warning.with_bases(peak as u64).with_names(peaks.iter().map(|&(name, _)| name)))
+    Some(warning.with_bases(loads.peak).with_names(peaks.iter().map(|&(name, ..)| name)))
 }
 
 /// Notes the services that a limited plan leaves above their bands and their old loads. Only a move for a

@@ -2,6 +2,7 @@
 
 mod caps;
 mod data;
+mod disks;
 mod emptied;
 mod holds;
 mod limits;
@@ -18,6 +19,8 @@ mod unfinished;
 mod weights;
 mod worst_losses;
 
+pub(super) use disks::{full_receivers, overfill};
+pub(super) use loads::peak;
 pub(super) use losses::{loss_warnings, replicas_down};
 pub(super) use shares::more_even_loads;
 
@@ -55,7 +58,8 @@ impl Case<'_> {
             self.no_room(review),
             self.costly_caps(review),
             self.unfinished(review),
-            loads::peak(self.mapping, review),
+            overfill(&review.plan, self.mapping, &review.topology),
+            peak(&review.plan, self.mapping, &review.topology),
             weights::odd_weight(review),
             self.gone(),
         ];
@@ -85,6 +89,7 @@ impl Case<'_> {
             review.share_reason(&note);
             notes.push(note);
         }
+        notes.extend(self.nearly_full(&review));
         notes.extend(self.high_load(&review));
         notes.extend(loads::urgent_rise(&review));
         notes.extend(self.absent(&review));

@@ -12,6 +12,7 @@ mod meta0;
 mod outcomes;
 mod plan;
 mod running;
+mod size;
 mod state;
 
 use std::fmt;
@@ -22,7 +23,8 @@ use super::engine::checks::find_down;
 use super::engine::{Call, Ending, Machine, Task};
 use super::options::RunOptions;
 use super::report::{Hindrance, Preview, RunError, RunProgress, RunReport};
-use crate::cluster::Digits;
+use crate::cluster::{Digits, Topology};
+use crate::mapping::PrefixMapping;
 use crate::plan::Plan;
 use crate::proxy::{Answer, Step};
 
@@ -41,6 +43,9 @@ use crate::proxy::{Answer, Step};
 /// A run goes by what the namespace shows, and needs no journal. After a crash, start a new one
 /// with the same plan. Never let two runs work on one namespace at the same time:
 /// [`RunOptions::mark`] helps with that.
+///
+/// It reads the free space at its start and once a minute, and begins no move to a
+/// [nearly full](Hindrance::FullDisk) disk.
 ///
 /// It holds the plan, two mappings, and the state of four batches of bases.
 ///
@@ -229,6 +234,28 @@ impl Run {
             Box::pin(async move {
                 let down = find_down(&handle, services).await?;
                 state::confirm(&handle, Preview { down, ..Preview::default() }).await;
+                Ok(RunReport::default())
+            })
+        })
+    }
+
+    /// Prepares a run that only measures the [size of a base](Topology::with_base_size): the mean of a fixed sample of
+    /// 16 bases. The result is in [`Preview::base_size`]. The run then ends, and has changed nothing. Drive it as the
+    /// example of [`Run::audit`] does.
+    ///
+    /// It asks the services that are up in `topology`, and reads only bases of which at least two and a majority have
+    /// a file. A base without a file counts as empty. OpenIO 4 and 6.0 show no size.
+    #[must_use]
+    pub fn measure_bases(
+        mapping: &PrefixMapping,
+        topology: &Topology,
+        options: &RunOptions,
+    ) -> Self {
+        let sample = size::sample(mapping, topology);
+        Self::with_main(options, mapping.digits(), |handle| {
+            Box::pin(async move {
+                let base_size = size::measure(&handle, sample).await;
+                state::confirm(&handle, Preview { base_size, ..Preview::default() }).await;
                 Ok(RunReport::default())
             })
         })

@@ -27,6 +27,8 @@ pub(super) struct Bases {
     pub(super) loaded: BTreeMap<Base, Peers>,
     /// Whether the run carries out a plan.
     pub(super) may_link: bool,
+    /// The time from which the free space has to be read again.
+    pub(super) look_at_disks: Duration,
     /// The preview, until the caller takes it.
     pub(super) preview: Option<Preview>,
     pub(super) is_confirmed: bool,
@@ -132,6 +134,7 @@ impl Bases {
             jobs: Jobs::default(),
             loaded: BTreeMap::new(),
             may_link: false,
+            look_at_disks: Duration::ZERO,
             preview: None,
             is_confirmed: false,
             abandoned: None,

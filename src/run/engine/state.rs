@@ -79,6 +79,8 @@ pub(in crate::run) struct Services {
     pub(super) lack_local_reads: bool,
     /// The services whose own proxies have stopped a database.
     pub(in crate::run) without_proxy: Peers,
+    /// The services that get no copy, since their disks are nearly full.
+    pub(in crate::run) full: Peers,
     /// The hanging services that report errors of their disks, each with its message.
     pub(in crate::run) failing: BTreeMap<String, String>,
 }

@@ -218,8 +218,8 @@ impl<D: Directory> Job<D> {
         let is_change = self.parts == PARTS;
         let aim = self.aim;
         let patience = self.handle().with(|state| state.options.patience);
-        let result = match self.receiver_without_proxy() {
-            Some(service) => Err(Hindrance::OwnProxy { service }),
+        let result = match self.unfit_receiver() {
+            Some(hindrance) => Err(hindrance),
             None => self.reach(patience).await,
         };
         self.outcome.time_left = self.handle().time_left();
@@ -242,15 +242,22 @@ impl<D: Directory> Job<D> {
         Some(self.outcome)
     }
 
-    /// The next receiver, if its proxy has stopped another database. This one would only fail its clients
-    /// for a while too.
-    fn receiver_without_proxy(&self) -> Option<String> {
+    /// What speaks against the next receiver: its disk is nearly full, or its proxy has stopped another database.
+    /// This one would only fail its clients too.
+    fn unfit_receiver(&self) -> Option<Hindrance> {
         let row = self.row();
         let next = self.course.rows.get(self.course.point(&row)?.done + 1)?;
         if self.has_reached(self.aim) {
             return None;
         }
-        self.handle().with(|state| (&(next - &row) & &state.services.without_proxy).pop_first())
+        let receivers = next - &row;
+        self.handle().with(|state| {
+            let first_of = |services: &Peers| receivers.intersection(services).next().cloned();
+            let without_proxy = first_of(&state.services.without_proxy)
+                .map(|service| Hindrance::OwnProxy { service });
+            without_proxy
+                .or(first_of(&state.services.full).map(|service| Hindrance::FullDisk { service }))
+        })
     }
 
     /// Takes back the change that a hindrance has stopped. Returns the hindrance to report, or `None`

@@ -144,6 +144,11 @@ pub enum Hindrance {
         /// The service.
         service: String,
     },
+    /// The disk of the receiver is nearly full, and the plan hasn't opened it. The move has not begun.
+    FullDisk {
+        /// The receiver.
+        service: String,
+    },
 }
 
 impl Hindrance {
@@ -256,6 +261,9 @@ impl fmt::Display for Hindrance {
                 "{} is up, but can't read the directory through the proxy of its own sds.conf",
                 Shown(service)
             ),
+            Self::FullDisk { service } => {
+                write!(f, "the disk of {} is nearly full", Shown(service))
+            }
             Self::Unflushed => {
                 f.write_str("a single replica can't move while a proxy misses its flush")
             }

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::brief::BriefMap;
 use super::result::StuckBase;
-use crate::cluster::Base;
+use crate::cluster::{Base, Bytes};
 use crate::run::mark::RunMark;
 use crate::util::{Brief, debug_struct};
 
@@ -51,6 +51,15 @@ pub struct Preview {
     /// [`RunOptions::sites`](crate::run::RunOptions::sites).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub closed_receivers: Vec<String>,
+    /// The receivers whose disks are nearly full now. The run leaves out the moves to them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub full_receivers: Vec<String>,
+    /// Whether the conscience gives no statistics, so that the run can't see a full disk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_statistics: bool,
+    /// The result of [`Run::measure_bases`](crate::run::Run::measure_bases).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base_size: Option<Bytes>,
     /// The bases with a single replica that OpenIO 4 can't move safely while clients write. They
     /// move only with [`RunOptions::clients_stopped`](crate::run::RunOptions::clients_stopped).
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -81,7 +90,7 @@ impl fmt::Debug for Preview {
             restored: Brief(restored), starting_empty: Brief(starting_empty),
             returning: Brief(returning), blocked: Brief(blocked), foreign: Brief(foreign),
             single: Brief(single), stale_meta0, down_meta0, meta0_failure, mark,
-            audit, closed_receivers,
+            audit, closed_receivers, full_receivers, lacks_statistics, base_size,
         }}
     }
 }

@@ -86,6 +86,9 @@ pub struct RunReport {
     /// was not flushed, and needs a restart.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub down_proxies: BTreeSet<String>,
+    /// Whether the conscience has given no statistics at some time, so that the run couldn't see a full disk.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_statistics: bool,
     /// The number of copies that ran into the time-out of the proxy.
     pub slow_copies: usize,
     /// The meta2 services for which a run on containers has gone on without a replica of their index,
@@ -114,7 +117,7 @@ impl fmt::Debug for RunReport {
             under_replicated: Brief(under_replicated), down_in_mapping,
             old_copies: Brief(old_copies), newer_copies: BriefMap(newer_copies),
             kept_after_restarts: BriefMap(kept_after_restarts), renamed: BriefMap(renamed),
-            other_peers: Brief(other_peers), unflushed, down_proxies, slow_copies,
+            other_peers: Brief(other_peers), unflushed, down_proxies, lacks_statistics, slow_copies,
             skipped_indexes, down_in_directory, unlisted, has_failed_database,
         }}
     }

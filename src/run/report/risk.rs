@@ -23,6 +23,8 @@ pub enum Risk {
     Foreign,
     /// Receivers are drained, held or locked.
     ClosedReceivers,
+    /// The disks of receivers are nearly full.
+    FullReceivers,
     /// Services are down.
     Down,
     /// Disks are failing.
@@ -61,6 +63,7 @@ impl Risk {
             Self::Blocked => "blocked",
             Self::Foreign => "foreign",
             Self::ClosedReceivers => "closed_receivers",
+            Self::FullReceivers => "full_receivers",
             Self::Down => "down",
             Self::Failing => "failing",
             Self::Hanging => "hanging",

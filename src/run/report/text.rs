@@ -43,8 +43,8 @@ impl Preview {
         let Self {
             changes: _, done_before: _, down, hanging, restored, starting_empty, returning, blocked,
             foreign, single, stale_meta0, down_meta0, meta0_failure, mark, audit, failing, only_file,
-            closed_receivers,
-            } = self;
+            closed_receivers, full_receivers, lacks_statistics: _, base_size: _,
+        } = self;
         let meta0_failure = meta0_failure
             .as_ref()
             .map(|failure| format!("meta0 could not be compared: {}", Shown(failure)));
@@ -65,6 +65,10 @@ impl Preview {
                 bases(foreign, "left out, since somebody else may have made changes there"),
             ),
             (Risk::ClosedReceivers, services(closed_receivers, CLOSED_RECEIVERS)),
+            (
+                Risk::FullReceivers,
+                services(full_receivers, "nearly full, so the moves to them are left out"),
+            ),
             (Risk::Down, services(down, "down")),
             (Risk::Failing, failing_disks(failing)),
             (Risk::Hanging, services(hanging, "hanging, so that writes to their bases wait")),
@@ -156,6 +160,11 @@ impl RunReport {
         lines.extend(self.stuck_lines());
         lines.extend(self.half_changed_line());
         lines.extend(bases(&self.under_replicated, "under-replicated"));
+        if self.lacks_statistics {
+            lines.push(
+                "the conscience gave no statistics, so nearly full disks were not known".to_owned(),
+            );
+        }
         for proxy in &self.unflushed {
             lines.push(format!("proxy {proxy} was not flushed"));
         }

@@ -122,6 +122,8 @@ fn the_json_of_a_check_is_what_the_library_serializes() {
     wanted["after"] = Value::Null;
     wanted["space_before"] = space(&mapping, &topology);
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
+    wanted["fullest_disk"] =
+        json!(mapping.diff(&mapping, None).unwrap().disk_use(&mapping, &topology));
     wanted["notes"] =
         json!(["outage", "mapping", "loose_cap", "data_at_risk", "worst_loss", "down"]);
     let meant = "--missing place --unknown evacuate";
@@ -133,6 +135,9 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     let (topology, mapping) = read_damaged();
     let rules = Rules::new(3).unwrap().min_dist(MinDist::HOST);
     let judge = CheckOptions::new(rules).examples(3);
+    // A setup records the loads that the statistics belong to.
+    let topology =
+        meta0::files::Setup::new(topology, mapping.clone(), RebalanceOptions::new(rules)).topology;
     let held = mapping.digits().base(3).unwrap();
     let options = RebalanceOptions::new(rules).drain(["10.0.3.1:6111"]).hold_bases([held]);
     let plan = mapping.rebalance(&topology, &options.missing(MissingBases::Place)).unwrap();
@@ -156,6 +161,7 @@ fn the_json_of_a_plan_has_both_checks_of_the_library() {
     wanted["spread_before"] = json!(mapping.spread(&topology, rules));
     wanted["space_after"] = space(&mapping.apply(&plan).unwrap(), &drained);
     wanted["spread_after"] = json!(mapping.apply(&plan).unwrap().spread(&drained, rules));
+    wanted["fullest_disk"] = json!(plan.disk_use(&mapping, &topology));
     wanted["moves"] = json!(plan.moves());
     wanted["removals"] = json!(plan.removals());
     wanted["moved_bases"] = json!(plan.moved_bases());

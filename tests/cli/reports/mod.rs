@@ -2,6 +2,7 @@
 
 mod browser;
 mod decisions;
+mod disks;
 mod expected;
 mod first_lines;
 mod formats;

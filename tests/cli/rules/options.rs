@@ -139,11 +139,11 @@ fn every_rule_is_in_its_file_and_in_reports() {
     let help = String::from_utf8(help).unwrap();
     let (options, _) = help.split_once("Print help").unwrap();
     let options = options.lines().filter(|line| line.starts_with("      --"));
-    // The others are --rules, --services, --remove, --namespace, --proxy, --spread and the two for weights,
-    // which have tests of their own.
+    // The others are --rules, --services, --remove, --namespace, --proxy, --spread, --base-size and the two
+    // for weights, which have tests of their own.
     assert_eq!(
         options.count(),
-        OPTIONS.len() + 8,
+        OPTIONS.len() + 9,
         "an option is missing here, or in EVERYDAY: {help}"
     );
 }

@@ -273,10 +273,7 @@ fn a_nearly_full_disk_gets_bases_only_up_to_a_maximum_that_names_it() {
     with_space(4.9);
     assert!(office.answer(&format!("check {LIVE}"), 0).contains("10.0.0.1:6111 has 4% free"));
     let (spared, report) = load("--plan plan.json");
-    assert!(
-        spared == office.load("m", 1) && report.contains(r#"--max-load "10.0.0.1:6111=N""#),
-        "{report}"
-    );
+    assert!(spared == office.load("m", 1) && report.contains("relieves the disk"), "{report}");
     assert_eq!(load("--max-load 200").0, spared);
     assert!(load("--max-load h1=200").0 > spared);
 

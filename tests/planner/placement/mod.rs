@@ -1,6 +1,7 @@
 //! Where replicas belong: fair shares, and the rules that all operations obey.
 
 mod bare_caps;
+mod free_space;
 mod full_disks;
 mod max_load;
 mod prices;

@@ -159,7 +159,7 @@ fn known_gap_a_meta0_that_thaws_while_a_peer_is_behind_loses_a_write() {
                 ["leave, leave", {"Down": 4}], ["store peers", {"Down": 1}], ["info, info",
                 "Kill"]], "pause": 100, "scope": "Whole"}, {"incidents": [["compare meta0",
                 {"Freeze": [6, 108]}]], "scope": "Whole"}], "patience": 0, "release": "Master",
-                "replicas": 3, "seed": 182, "state": "Healthy", "writes": 60}"#],
+                "replicas": 3, "seed": 505, "state": "Healthy", "writes": 60}"#],
     );
 }
 

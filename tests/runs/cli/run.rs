@@ -2,6 +2,7 @@
 //! end.
 
 mod daily;
+mod disks;
 mod kept;
 mod live;
 mod process;

@@ -75,9 +75,18 @@ impl Input {
         &self,
         states: Option<&States>,
     ) -> Result<(Topology, Vec<Note>), Failure> {
+        let (topology, notes) = self.read_with_sizes(states)?;
+        Ok((topology.without_sizes(), notes))
+    }
+
+    /// The same, but the services keep the sizes that the list has.
+    pub(crate) fn read_with_sizes(
+        &self,
+        states: Option<&States>,
+    ) -> Result<(Topology, Vec<Note>), Failure> {
         let mut cluster = self.read_cluster(ANY_LOCATIONS, states)?;
         cluster.notes.retain(|note| note.about != UNIT && note.about != About::Other(READING));
-        Ok((cluster.topology.without_sizes(), cluster.notes))
+        Ok((cluster.topology, cluster.notes))
     }
 
     /// `states` is the list of a namespace, if this says what is down or locked.

@@ -75,7 +75,7 @@ impl InputArgs {
     pub(crate) fn setup(&self) -> Result<(Cluster, Setup), Failure> {
         let (mut cluster, mapping) = self.read()?;
         let setup = self.rules.setup(&mut cluster, mapping, self.confirm)?;
-        Ok((cluster, setup))
+        Ok((cluster, self.rules.measured(setup)))
     }
 
     /// Like [`Self::setup`], with the [warnings](Self::warnings) of a question in the cluster.

@@ -6,27 +6,28 @@ use meta0::{Service, Topology};
 
 use super::topology::take_domains;
 use crate::text::note::Note;
-use crate::text::words::{agree, first_n, quoted_option, sorted_names};
+use crate::text::words::{agree, first_n, sorted_names};
 
 /// Counts the services that are down, if there are any. Names their domains, as rules do.
 pub(crate) fn down_text(cluster: &Topology) -> Option<String> {
     state_text(cluster, |service| !service.is_up(), "down", 1)
 }
 
-/// Names the services that are nearly full, if there are any.
+/// The hint for disks that are nearly full.
+pub(crate) const RELIEVE: &str = "add services, or move bases away with --max-load ADDRESS=N";
+
+/// Names the services that are nearly full, if there are any. A review has its own note about them.
 pub(crate) fn space_note(cluster: &Topology) -> Option<Note> {
     let full = cluster
         .services()
         .iter()
         .filter_map(|service| Some((service.address(), service.low_space()?)));
     let full: Vec<_> = full.collect();
-    let option = quoted_option("--max-load", &format!("{}=N", full.first()?.0));
     let subject = agree(full.len(), "service is", "services are");
     let names = first_n(3, full.iter().map(|(name, free)| format!("{name} has {free}% free")));
-    let hint = format!(
-        "such a disk gets no further bases, unless a maximum is stated for it or its host: {option}"
-    );
-    Some(Note::with_hint("space", format!("{subject} nearly full: {names}"), hint))
+    let hint = "such a disk gets no further bases: free some of its space, or add services";
+    (!full.is_empty())
+        .then(|| Note::with_hint("space", format!("{subject} nearly full: {names}"), hint))
 }
 
 /// Counts and names the services in a state: `4 services are down: all of h1, 10.0.2.1:6111`.

@@ -14,7 +14,8 @@ use crate::text::words::escaped;
 
 const HELP: &str = "\
 The folder gets services.json, mapping.json and rules.json. Give them to other commands with
---services, --mapping and --rules. These rules have the digits of the namespace, and no proxies.";
+--services, --mapping and --rules. These rules have the digits of the namespace and the measured
+size of a base, and no proxies.";
 
 /// Save the services, the mapping and the rules of a running namespace.
 #[derive(Debug, Args)]
@@ -47,6 +48,15 @@ pub(crate) fn run(mut args: DumpArgs) -> Result<Verdict, Failure> {
     let mut services = None;
     let mut mapping = None;
     args.rules.fetch(Some(&mut services), Some(&mut mapping))?;
+
+    let cluster = services.as_ref().and_then(|list| list.read_topology(None).ok());
+    // A dump also saves what no command can read.
+    if let Some(((cluster, _), mapping)) = cluster.zip(mapping.as_ref())
+        && let Ok(mapping) = mapping.read_mapping(args.rules.digits(), Some(&cluster))
+        && let Some(size) = args.rules.measure(&mapping, &cluster)
+    {
+        args.rules.merged.base_size = Some(size);
+    }
 
     // The saved rules are for work on files, so they get no proxies.
     args.rules.live.proxy.clear();

@@ -19,7 +19,7 @@ use crate::text::note::{About, Note, Role, to_text};
 use crate::text::words::quoted_option;
 
 const EVERYDAY: &str = "rules namespace proxy services digits replicas min-dist level degradation at-most \
-                        weight weight-from max-load spread tolerance drain hold hold-base remove output";
+                        weight weight-from max-load base-size spread tolerance drain hold hold-base remove output";
 
 const HELP: &str = "\
 Example: keep the rules of a namespace with a drained rack, then use them:

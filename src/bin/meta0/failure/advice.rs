@@ -243,8 +243,10 @@ fn has_sizes(advice: &Advice) -> bool {
 /// has only the first line.
 pub(crate) fn risk_lines(risks: &[Drawback]) -> Vec<String> {
     let (mild, others): (Vec<_>, Vec<_>) = risks.iter().partition(|risk| {
-        matches!(risk.concern, Concern::Waiting | Concern::OddWeight | Concern::Room)
-            || (risk.relevance == Relevance::Minor && !risk.is_warning)
+        matches!(
+            risk.concern,
+            Concern::Waiting | Concern::OddWeight | Concern::Room | Concern::Overfill
+        ) || (risk.relevance == Relevance::Minor && !risk.is_warning)
     });
     let less_safe = others.into_iter().map(|risk| format!("less safe: {risk}"));
     less_safe.chain(mild.into_iter().map(|risk| format!("but {risk}"))).collect()

@@ -76,7 +76,7 @@ fn drained_cluster(setup: &Setup, leavers: &[String]) -> Topology {
 /// Why the rules can't be satisfied, with a hint if the locations look like the cause.
 fn unsatisfiable_note(proof: &Unsatisfiable, wording: &Wording<'_>, setup: &Setup) -> Note {
     let mut reason = proof.to_string();
-    if let Some(needed) = proof.max_load {
+    if let Some(needed) = proof.max_load.filter(|_| !proof.lacks_space) {
         reason.extend(too_low(wording.limits.max_loads, wording.cluster, needed).text);
     }
     let cause = short_location_as_cause(&setup.topology)

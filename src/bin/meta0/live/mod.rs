@@ -15,12 +15,14 @@ mod upload;
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use meta0::input::Bytes;
 use meta0::run::{Preview, Run, RunError, RunOptions};
-use meta0::{Digits, Service, Topology};
+use meta0::{Digits, PrefixMapping, Service, Topology};
 
 pub(crate) use self::driver::{Driver, Event, YES, confirm};
 pub(crate) use self::mark::{digest, is_killed, journal_path, own_mark};
@@ -30,9 +32,9 @@ use self::proxies::TIMEOUT;
 use self::reading::SilentProxy;
 use self::stale::empty_list_note;
 pub(crate) use self::stuck::{
-    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, RELEASE_KEPT, RENAMED, REPAIRED, SAVE_KEPT, Stuck,
-    WHY_KEPT, WHY_KEPT_AFTER_RESTARTS, kept_after_restarts_notes, leftover_notes, newer_clause,
-    newer_text, only_file_hints, stuck_hints, stuck_notes,
+    COMPARE_KEPT, FIND_RENAMED, GET_DATA_BACK, PLAN_AGAIN, RELEASE_KEPT, RENAMED, REPAIRED,
+    SAVE_KEPT, Stuck, WHY_KEPT, WHY_KEPT_AFTER_RESTARTS, kept_after_restarts_notes, leftover_notes,
+    newer_clause, newer_text, only_file_hints, stuck_hints, stuck_notes,
 };
 pub(crate) use self::upload::Uploaded;
 use crate::failure::Failure;
@@ -79,6 +81,10 @@ pub(crate) struct NamespaceArgs {
     /// Whether the namespace has listed its services only without statistics.
     #[arg(skip)]
     pub(crate) lacks_stats: bool,
+
+    /// The size of a base, once it was to be measured.
+    #[arg(skip)]
+    pub(crate) base_size: OnceLock<Option<Bytes>>,
 
     /// The list of the namespace, if it says which services of a file are down or locked.
     #[arg(skip)]
@@ -268,9 +274,25 @@ impl Namespace {
         }
     }
 
+    /// The size of a base, if the namespace shows it.
+    pub(crate) fn measure_bases(
+        &self,
+        mapping: &PrefixMapping,
+        cluster: &Topology,
+    ) -> Option<Bytes> {
+        self.preview_of(
+            Run::measure_bases(mapping, cluster, &self.options().jobs(PROBES.into())),
+            PROBES,
+        )
+        .base_size
+    }
+
     fn compare_meta0(&self) -> Preview {
-        let run = Run::compare_meta0(&self.options());
-        match Driver::new(run, self, 8).until_event(|_| {}) {
+        self.preview_of(Run::compare_meta0(&self.options()), 8)
+    }
+
+    fn preview_of(&self, run: Run, jobs: u16) -> Preview {
+        match Driver::new(run, self, jobs).until_event(|_| {}) {
             Event::Preview(preview) => preview,
             Event::End(_) => Preview::default(),
         }

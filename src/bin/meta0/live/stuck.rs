@@ -101,6 +101,10 @@ pub(crate) const COMPARE_KEPT: &str = "compare all files of these databases, and
 pub(crate) const RELEASE_KEPT: &str = "only then add --remove-kept, which makes the slaves fetch from the master, and \
     destroys the old files";
 
+/// The hint for a plan whose receivers lack space by now.
+pub(crate) const PLAN_AGAIN: &str =
+    "make a new plan, which takes the disks and the rules as they are now";
+
 /// How to save kept copies.
 pub(crate) const SAVE_KEPT: &str = "to save these files, stop their service, and copy its volume";
 
@@ -319,6 +323,9 @@ fn directory_hints(stuck: Stuck, service: &str) -> Vec<String> {
 const fn plain_hints(reason: &Hindrance) -> &'static [&'static str] {
     match reason {
         Hindrance::SlowCopy { .. } => &[SLOW_COPY],
+        Hindrance::FullDisk { .. } => {
+            &[PLAN_AGAIN, "or free space on this disk, and repeat the command"]
+        }
         Hindrance::Damaged { .. } => DAMAGED,
         Hindrance::Destroyed => &[
             FIND_RENAMED,

@@ -8,6 +8,8 @@ use meta0::input::Naming;
 use meta0::review::{Advice, Concern, Drawback, Review};
 use meta0::{Level, Service, Topology};
 
+use crate::cluster::states::RELIEVE;
+use crate::cluster::topology::find_service;
 use crate::failure::advice::{Wording, priced_hint, unlock_command};
 use crate::text::note::{About, Hint, Note};
 use crate::text::words::{first_n, fitting, quoted_option};
@@ -78,8 +80,34 @@ fn best_hint(drawback: &Drawback, remedy: Option<&Advice>, wording: &Wording<'_>
         (Concern::NoRoom, None) if drawback.reason().is_some() => {
             Some("add failure domains, drain fewer services, or ask for fewer replicas".into())
         }
+        (Concern::NoRoom, None) => Some(more_room(wording.cluster).into()),
+        (Concern::Overfill, None) => overfill_hint(drawback, wording.cluster).map(Hint::from),
         (concern, None) => general_hint(concern).map(Hint::from),
     }
+}
+
+fn more_room(cluster: &Topology) -> &'static str {
+    let has_max_loads = cluster.services().iter().any(|service| service.max_load().is_some());
+    if has_max_loads {
+        "add services, or raise the maximum loads"
+    } else {
+        "add services, or free space on the disks"
+    }
+}
+
+/// What keeps a disk from getting too full, or shows that it doesn't. A report adds the hint for the sizes of disks.
+fn overfill_hint(drawback: &Drawback, cluster: &Topology) -> Option<&'static str> {
+    let disk = find_service(cluster, drawback.names.first()?)?;
+    let is_exact = cluster.base_size().is_some() && cluster.weight_unit().is_some();
+    if disk.max_load().is_some() && (is_exact || disk.low_space().is_some()) {
+        return Some("lower the maximum load of this service, or add services");
+    }
+    if is_exact {
+        return Some("add services");
+    }
+    cluster.base_size().is_none().then_some(
+        "add --base-size SIZE: \"A full disk\" of docs/recipes.md shows how to measure it",
+    )
 }
 
 /// What helps against a kind of drawback, whatever the options are.
@@ -92,7 +120,7 @@ const fn general_hint(concern: Concern) -> Option<&'static str> {
         Concern::NewBases => "if these bases have had services, dump the mapping again",
         Concern::Waiting => "start the peer first, or repeat `meta0 plan run` when it is up",
         Concern::WithoutQuorum => "bring back one of their services, or add services",
-        Concern::NoRoom => "add services, or raise --max-load",
+        Concern::NearlyFull => RELIEVE,
         Concern::Missing => "`meta0 rebalance --missing place` places bases that aren't held",
         Concern::LastCopies => {
             "if the services that are down can return, start them. Otherwise `meta0 plan run` needs \

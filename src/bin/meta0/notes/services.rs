@@ -11,7 +11,7 @@ use crate::args::no_effect::{host_option_note, loose_rule_notes};
 use crate::cluster::locations::{
     ALL_LOCKED, UNLOCK, UNLOCK_SOME, address_mistake, are_all_locked, level_remedy,
 };
-use crate::cluster::states::{space_note, state_text};
+use crate::cluster::states::state_text;
 use crate::cluster::topology::has_level;
 use crate::text::note::Note;
 use crate::text::words::{agree, first_n, plural, sorted_names};
@@ -84,8 +84,6 @@ fn state_notes(cluster: &Topology) -> Vec<Note> {
     if let Some(text) = state_text(cluster, Service::is_put_locked, put_locked, 2) {
         notes.push(Note::new("put_locked", text));
     }
-
-    notes.extend(space_note(cluster));
 
     // If all services are locked, `service_notes` says so in a note of its own.
     let has_score_0 = |service: &Service| service.is_up() && !service.is_available();

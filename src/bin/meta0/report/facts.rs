@@ -7,6 +7,7 @@ use meta0::review::Review;
 use crate::args::RuleArgs;
 use crate::cluster::added::added_text;
 use crate::report::copies::Copies;
+use crate::report::data::Data;
 use crate::report::sentences::{
     divided_levels, kept_data, rules_lines, survived_losses, weights_text,
 };
@@ -26,6 +27,7 @@ pub(super) struct Facts<'a> {
     pub(super) drained: &'a [String],
     pub(super) held_bases: &'a [Base],
     pub(super) copies: Option<Copies>,
+    pub(super) data: &'a Data,
     /// The usable space, unless the first lines have it.
     pub(super) space: Option<UsableSpace>,
 }
@@ -59,6 +61,7 @@ impl Facts<'_> {
         {
             facts.push(Fact::new("traffic", copies));
         }
+        facts.extend(self.data.facts(rule_args.base_size_source()));
 
         // A page has a table of all breaches instead.
         let examples = Fact::list("example", self.examples());

@@ -5,9 +5,10 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use meta0::input::DecimalWeight;
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
-use meta0::{Level, Location};
+use meta0::{Level, Location, Service};
 
 use crate::report::table::{Cell, Table, bar};
 use crate::report::{Checks, WIDE};
@@ -32,6 +33,9 @@ struct Row<'a> {
     weight: Option<DecimalWeight>,
     before: Option<u64>,
     load: u64,
+    /// How full the disk of a service is before the plan and at `load`, in per cent.
+    full_before: Option<u32>,
+    full: Option<u32>,
     /// `None` if the rules can't be satisfied.
     band: Option<Band>,
     /// The replicas on unavailable services of a domain, which are not part of its load.
@@ -78,6 +82,8 @@ impl<'a> Row<'a> {
             weight: None,
             before: before.map(|load| load.load),
             load: after.load,
+            full_before: None,
+            full: None,
             band: after.band,
             unavailable: after.unavailable,
             unavailable_before: before.map_or(0, |load| load.unavailable),
@@ -96,6 +102,8 @@ impl<'a> Row<'a> {
             weight: latest.unscaled_weight(),
             before: checks.before.is_some().then_some(load_before),
             load: after.map_or(0, |load| load.load),
+            full_before: before.and_then(|load| load.percent_full),
+            full: after.and_then(|load| load.percent_full),
             band: latest.band,
             unavailable: 0,
             unavailable_before: 0,
@@ -177,6 +185,8 @@ impl<'a> Row<'a> {
             self.difference(),
             Cell::positive(self.unavailable_before).bad(),
             Cell::positive(self.unavailable).bad(),
+            percent_cell(self.full_before.into_iter()),
+            percent_cell(self.full.into_iter()),
         ]
     }
 
@@ -192,6 +202,14 @@ impl<'a> Row<'a> {
         let band = self.band.unwrap_or(Band { floor: 0, ceil: self.load });
         Cell::styled(bar(self.load, band, longest, length), style)
     }
+}
+
+/// How full one or more disks are.
+fn percent_cell(percents: impl Iterator<Item = u32>) -> Cell {
+    let Some((lowest, highest)) = percents.minmax().into_option() else { return Cell::new("") };
+    let text = Band { floor: lowest.into(), ceil: highest.into() };
+    let is_nearly_full = highest > u32::from(100 - Service::LOW_SPACE);
+    Cell::styled(format_args!("{text}%"), if is_nearly_full { BAD } else { PLAIN })
 }
 
 /// Why a service should be empty, from the first and the last check that has it. `None` if the
@@ -262,7 +280,9 @@ impl<'a> Loads<'a> {
         let names = [&self.noun, "location", ">weight", ">before", load, ">by weight"];
         let unavailable = format!(">{}", self.checks.unavailable_word());
         let judgements = [">band", ">off by", &format!("{unavailable} before"), &unavailable];
-        Table::new(names.into_iter().chain(judgements)).rows(rows)
+        let disks =
+            [">full before", if self.checks.before.is_some() { ">full after" } else { ">full" }];
+        Table::new(names.into_iter().chain(judgements).chain(disks)).rows(rows)
     }
 
     /// Whether a load is outside its band, or on a service that has to be emptied.
@@ -312,6 +332,10 @@ impl<'a> Loads<'a> {
         if count > 1 {
             cells[0] = Cell::new(plural(count, &self.noun));
             cells[1] = Cell::new("each");
+            let group = self.rows.iter().filter(|other| row.has_same_values(other));
+            cells.truncate(cells.len() - 2);
+            cells.push(percent_cell(group.clone().filter_map(|row| row.full_before)));
+            cells.push(percent_cell(group.filter_map(|row| row.full)));
         }
         cells
     }

@@ -4,6 +4,7 @@
 mod assessment;
 mod cluster;
 mod copies;
+mod data;
 mod facts;
 mod html;
 mod loads;
@@ -28,6 +29,7 @@ use serde::Serialize;
 pub(crate) use self::assessment::Assessment;
 pub(crate) use self::cluster::{ClusterView, Snapshot, Tables};
 pub(crate) use self::copies::Copies;
+pub(crate) use self::data::{Data, transfer_text};
 pub(crate) use self::html::{Chart, Miniature};
 use self::html::{Page, Picture};
 pub(crate) use self::price::load_change;

@@ -14,7 +14,7 @@ use super::values::{
     SkippedStep, Weight,
 };
 use super::waves::Waves;
-use crate::cluster::{AtMost, Base, Digits, MinDist, Prefix};
+use crate::cluster::{AtMost, Base, Bytes, Digits, MinDist, Prefix};
 use crate::mapping::Alias;
 use crate::placement::{RulesInForce, ShareKind, ShortBases};
 use crate::plan::schedule::Schedule;
@@ -45,6 +45,7 @@ keys! {
     format: Format,
     command: Command,
     namespace: Name,
+    base_size: Bytes,
     digits: DigitCount,
     replicas: u16,
     min_dist: MinDist,
@@ -139,7 +140,8 @@ macro_rules! take {
 use take;
 
 /// The keys that plans of every command can have, and that are still unread after the goal.
-const COMMON_KEYS: [&str; 10] = [
+const COMMON_KEYS: [&str; 11] = [
+    "base_size",
     "copies",
     "digest",
     "digest_after",
@@ -159,6 +161,7 @@ impl Keys {
         let mut keys = Self {
             format: Some(Format::First),
             namespace: plan.namespace.clone().map(Name),
+            base_size: plan.base_size,
             digits: Some(DigitCount(plan.digits)),
             weight: ByName::unless_empty(weights),
             max_load: ByName::unless_empty(plan.max_loads()),
@@ -223,6 +226,7 @@ impl Keys {
             settings,
             has_copies: self.copies.unwrap_or(true),
             namespace: self.namespace.take().map(|Name(name)| name),
+            base_size: self.base_size,
             proof: proof.map(Box::new),
             ..Plan::from_waves(digits, names, schedule, Digests { before, after }, origin)
         };

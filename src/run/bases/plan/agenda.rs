@@ -67,6 +67,14 @@ impl Standing {
         self.course.method(&self.row, self.point.done, |service| !dead.contains(service))
     }
 
+    /// Whether the next change has yet to add one of these services.
+    fn goes_to(&self, services: &Peers) -> bool {
+        let next = self.course.rows.get(self.point.done + 1);
+        next.is_some_and(|next| {
+            next.difference(&self.row).any(|receiver| services.contains(receiver))
+        })
+    }
+
     /// The wave of the next change.
     fn next_wave(&self) -> Option<usize> {
         self.course.waves.get(self.point.done).copied()
@@ -355,7 +363,9 @@ impl Agenda {
             return Ok(());
         }
         let standings = self.standings(&state.own.mapping);
-        let movable = standings.filter(|standing| standing.method(&state.services.dead).is_ok());
+        let movable = standings.filter(|standing| {
+            standing.method(&state.services.dead).is_ok() && !standing.goes_to(&state.services.full)
+        });
         match movable.filter_map(|standing| standing.next_wave()).min() {
             Some(first) if first < only => {
                 let waves = self.courses.plan.waves().len();
@@ -395,9 +405,20 @@ impl Agenda {
             let Some(service) = topology.find(name).map(|index| topology.at(index)) else {
                 return false;
             };
-            service.is_put_locked() || (service.is_up() && service.score() <= 0)
+            // OpenIO gives a full disk the score 0, and that has a risk of its own.
+            let has_no_score =
+                service.is_up() && service.score() <= 0 && !state.services.full.contains(name);
+            service.is_put_locked() || has_no_score
         };
         self.receivers(&state.own.mapping).into_iter().filter(is_closed).collect()
+    }
+
+    /// Computes [`Preview::full_receivers`].
+    fn full_receivers(&self, state: &State) -> Vec<String> {
+        if state.services.full.is_empty() {
+            return Vec::new();
+        }
+        self.receivers(&state.own.mapping).intersection(&state.services.full).cloned().collect()
     }
 
     /// What the run is about to do.
@@ -406,7 +427,8 @@ impl Agenda {
             down: state.services.dead.iter().cloned().collect(),
             foreign: self.left_out.clone(),
             closed_receivers: self.closed_receivers(state),
-
+            full_receivers: self.full_receivers(state),
+            lacks_statistics: state.report.lacks_statistics,
             ..Preview::default()
         };
         for standing in self.standings(&state.own.mapping) {

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::agenda::{Agenda, PendingJob};
+use super::disks;
 use super::order::Order;
 use super::queue::Queue;
 use crate::cluster::Base;
@@ -124,6 +125,9 @@ async fn work_in_passes(handle: &Handle, agenda: &Agenda) {
 async fn work(handle: &Handle, agenda: &Agenda, mut queue: Queue) {
     loop {
         do_upkeep(handle).await;
+        if !queue.is_empty() {
+            disks::look(handle, &agenda.courses.plan).await;
+        }
         let links = handle.with(|state| std::mem::take(&mut state.own.jobs.links));
         if links.is_empty() {
             _ = meta0::refresh(handle).await;

@@ -2,6 +2,7 @@
 
 mod agenda;
 mod batches;
+mod disks;
 mod ideal;
 mod order;
 mod queue;
@@ -27,6 +28,8 @@ pub(super) async fn carry_out(handle: &Handle, plan: Plan) -> Ending {
     let checks::CheckedPlan { preview: checked, mut settings } =
         checks::check(handle, &plan).await?;
     running::check(handle)?;
+    let directed = if handle.with(|state| state.options.back) { &plan.inverse() } else { &plan };
+    disks::look(handle, directed).await;
     let Prepared { mut agenda, preview } =
         prepare(handle, &plan).map_err(|error| blame_stale(error, &checked.stale_meta0))?;
     let receivers = handle.with(|state| agenda.receivers(&state.own.mapping));
@@ -93,5 +96,6 @@ pub(super) fn steps(plan: Plan, state: &State) -> Option<impl Iterator<Item = St
     let namespace = percent_encode(&state.options.namespace);
     let mapping = state.own.mapping.clone();
     let down = state.services.dead.clone();
-    Some(Rehearsal::new(agenda, &state.options, namespace, mapping, down))
+    let full = state.services.full.clone();
+    Some(Rehearsal::new(agenda, &state.options, namespace, mapping, down).with_full(full))
 }

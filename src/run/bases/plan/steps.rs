@@ -127,6 +127,12 @@ impl Rehearsal {
         }
     }
 
+    /// Leaves out the moves to these services.
+    pub(super) fn with_full(self, services: Peers) -> Self {
+        self.run.handle.with(|state| state.services.full = services);
+        self
+    }
+
     /// Lets time pass until the run sends a request. `None` if the run has ended.
     fn next_call(&mut self) -> Option<Call> {
         loop {
@@ -171,6 +177,7 @@ fn run_after_checks(
         handle.with(|state| {
             state.set_mapping(mapping.clone(), Duration::ZERO);
             state.set_dead(down.clone(), Duration::ZERO);
+            state.own.look_at_disks = Duration::MAX;
         });
         Box::pin(async move { Ok(batches::carry_out(&handle, &agenda).await) })
     })

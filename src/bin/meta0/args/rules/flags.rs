@@ -6,7 +6,7 @@ use std::num::NonZeroU32;
 use clap::builder::BoolishValueParser;
 use clap::{Args, ValueHint};
 use meta0::files::{Caps, Degradation, RulesFile};
-use meta0::input::Size;
+use meta0::input::{Bytes, Size};
 use meta0::rules::LoadLevel;
 use meta0::{Digits, MinDist, Tolerance};
 
@@ -68,6 +68,11 @@ pub(super) struct Flags {
     #[arg(long, value_name = "[SERVICE=]N", value_parser = max_load, allow_negative_numbers = true)]
     max_load: Vec<(String, NonZeroU32)>,
 
+    /// Size of a base, such as 50MB. With it, no plan fills a disk past 95% [default: measured on a
+    /// namespace, or else from the rules]
+    #[arg(long, value_name = "SIZE", allow_hyphen_values = true)]
+    base_size: Option<Bytes>,
+
     /// Make crowded bases invalid, so that a rebalance spreads each base over sites, racks and
     /// hosts as a bootstrap does. By default, plans spread bases beyond their caps only where
     /// this costs no move
@@ -122,8 +127,8 @@ impl Flags {
         // The pattern names every field, so that a new option can't be forgotten here.
         #[rustfmt::skip]
         let Self {
-            file: _, live, replicas, digits, min_dist, level, degradation, at_most, max_load, spread,
-            tolerance, drain, hold, hold_base, weight, weight_from, location_from_address,
+            file: _, live, replicas, digits, min_dist, level, degradation, at_most, max_load, base_size,
+            spread, tolerance, drain, hold, hold_base, weight, weight_from, location_from_address,
         } = self.clone();
 
         let mut layers = vec![layer(|file| {
@@ -134,6 +139,7 @@ impl Flags {
             file.min_dist = min_dist;
             file.level = level;
             file.degradation = degradation;
+            file.base_size = base_size;
             file.spread = spread;
             file.tolerance = tolerance;
             file.drained = drain;

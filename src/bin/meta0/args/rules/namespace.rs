@@ -1,5 +1,9 @@
 //! The running namespace that the rules name, and the input that it provides.
 
+use meta0::files::Setup;
+use meta0::input::Bytes;
+use meta0::{PrefixMapping, Topology};
+
 use super::RuleArgs;
 use super::rules_file::default_rules_file;
 use crate::failure::Failure;
@@ -78,6 +82,32 @@ impl RuleArgs {
             self.live.lacks_stats = true;
             namespace.services(false)
         })
+    }
+
+    /// The setup with the measured size of a base, if there is one.
+    pub(crate) fn measured(&self, setup: Setup) -> Setup {
+        match self.measure(&setup.mapping, &setup.topology) {
+            Some(size) => setup.with_base_size(size),
+            None => setup,
+        }
+    }
+
+    /// Measures the size of a base once, if the mapping is that of the namespace, and no option states the size.
+    pub(crate) fn measure(&self, mapping: &PrefixMapping, cluster: &Topology) -> Option<Bytes> {
+        let namespace = self.live.contacted()?;
+        if self.typed.base_size.is_some() || !self.live.has_given_mapping {
+            return None;
+        }
+        *self.live.base_size.get_or_init(|| namespace.measure_bases(mapping, cluster))
+    }
+
+    /// Where the size of a base is from.
+    pub(crate) fn base_size_source(&self) -> &'static str {
+        match self.live.base_size.get() {
+            _ if self.typed.base_size.is_some() => "by --base-size",
+            Some(Some(_)) => "as measured on the namespace",
+            _ => "by the rules file",
+        }
     }
 
     /// The options that give another command the same proxies, each after a space. `None` if there

@@ -224,9 +224,9 @@ pub(super) fn option_for(key: &str) -> String {
 /// The keys whose `stored` value the options have replaced.
 fn overridden(stored: &RulesFile, merged: &RulesFile) -> Vec<&'static str> {
     #[rustfmt::skip]
-    const KEYS: [&str; 11] = [
+    const KEYS: [&str; 12] = [
         "namespace", "replicas", "digits", "min_dist", "level", "degradation", "at_most", "spread",
-        "tolerance", "weight_from", "location_from_address",
+        "tolerance", "weight_from", "location_from_address", "base_size",
     ];
     // A merge drops the caps that are `auto`.
     let (old, new) = (json!(merge([stored])), json!(merged));

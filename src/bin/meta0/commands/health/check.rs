@@ -6,13 +6,14 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use meta0::files::{RulesFile, Setup};
 use meta0::reports::{Breach, BreachKind, ServiceLoad};
-use meta0::review::{Mistake, Review, Wish};
+use meta0::review::{Concern, Mistake, Review, Wish};
 use meta0::run::Preview;
 use meta0::{CheckOptions, CheckReport, Level, PrefixMapping, Rules, RulesInForce, Topology};
 use serde::Serialize;
 
 use crate::args::no_effect::ignored_note;
 use crate::args::{Cluster, Format, InputArgs, PageArgs, Unknown, hide, order};
+use crate::cluster::states::RELIEVE;
 use crate::cluster::topology::{named_levels, selected};
 use crate::commands::health::monitor::{Gauge, Metrics, MonitorFormat, PluginStatus};
 use crate::failure::Failure;
@@ -71,8 +72,8 @@ pub(crate) struct CheckArgs {
     #[arg(help_heading = "Output")]
     fail_on: Vec<Finding>,
 
-    /// Print a few lines if the exit status is 1, or if limits keep replicas closer together than the
-    /// default caps. Otherwise print nothing
+    /// Print a few lines if the exit status is 1, if a disk is nearly full, or if limits keep
+    /// replicas closer together than the default caps. Otherwise print nothing
     #[arg(long, help_heading = "Output", conflicts_with = "all")]
     cron: bool,
 
@@ -110,7 +111,10 @@ impl CheckArgs {
             Some(setup) => setup,
             None => rules.setup(&mut cluster, mapping, *confirm)?,
         };
-        Ok((cluster, setup))
+        // A monitor runs every few minutes, and has no use for bytes.
+        let is_monitor = self.cron || self.format.is_for_monitor();
+        let measures = rules.live.has_given_mapping && (!is_monitor || setup.needs_base_size());
+        Ok((cluster, if measures { rules.measured(setup) } else { setup }))
     }
 
     /// The verdict on a mapping in this state, with these problems. Only the problems of --fail-on
@@ -170,18 +174,15 @@ impl CheckArgs {
         let kinds = self.listed_kinds();
         let to_stderr = !kinds.is_empty() || files.use_stdout();
         files.commit()?;
-        let exposed =
-            exposure_line(assessment.subject.check).filter(|_| self.counts(Finding::Rules));
-        let status = || plugin_status(assessment, exposed.clone());
+        let alerts = self.alerts(assessment);
+        let status = || plugin_status(assessment, &alerts);
         let verdict = match self.format {
             MonitorFormat::Prometheus => {
                 metrics(assessment, &status(), is_running).print(assessment.verdict, to_stderr)?
             }
             MonitorFormat::Nagios => status().print(to_stderr)?,
-            _ if self.cron && assessment.verdict.is_ok() && exposed.is_none() => assessment.verdict,
-            MonitorFormat::Text if self.cron => {
-                print_for_cron(assessment, exposed.clone(), to_stderr)?
-            }
+            _ if self.cron && assessment.verdict.is_ok() && alerts.is_empty() => assessment.verdict,
+            MonitorFormat::Text if self.cron => print_for_cron(assessment, &alerts, to_stderr)?,
             format => report.print(&assessment.json(), format.plain(), to_stderr)?,
         };
 
@@ -189,6 +190,18 @@ impl CheckArgs {
             self.print_list(&kinds, assessment)?;
         }
         Ok(verdict)
+    }
+
+    /// What a monitor warns of, although no plan fails for it.
+    fn alerts(&self, assessment: &Assessment<'_>) -> Vec<String> {
+        let exposed =
+            exposure_line(assessment.subject.check).filter(|_| self.counts(Finding::Rules));
+        let full = assessment.review.find(Concern::NearlyFull);
+        let full = full.filter(|_| self.counts(Finding::Rules) || self.counts(Finding::Loads));
+        exposed
+            .into_iter()
+            .chain(full.map(|note| format!("{}; {RELIEVE}", escaped(&note.text))))
+            .collect()
     }
 
     /// Prints a line for each breach of these kinds.
@@ -387,7 +400,7 @@ fn column(names: &[&str]) -> String {
 /// Prints the short report of `--cron`: the problems, the mistakes of the input, and the hints.
 fn print_for_cron(
     assessment: &Assessment<'_>,
-    exposed: Option<String>,
+    alerts: &[String],
     to_stderr: bool,
 ) -> Result<Verdict, Failure> {
     // The problems already include the breaches, so warnings about them are left out.
@@ -395,8 +408,7 @@ fn print_for_cron(
     let is_found = |note: &Note| matches!(note.about, About::Breach(kind) if check.count(kind) > 0);
     let mistakes = assessment.warnings.iter().filter(|note| !is_found(note));
     let mistakes = mistakes.chain(assessment.notes.iter().filter(|note| note.is_warning()));
-    let problems =
-        problem_lines(assessment).into_iter().chain(exposed).collect::<Vec<_>>().join("\n");
+    let problems = [&problem_lines(assessment), alerts].concat().join("\n");
 
     let mut hints = Vec::new();
     let findings = assessment.findings();
@@ -433,7 +445,7 @@ fn exposure_line(check: &CheckReport) -> Option<String> {
             .join(",")
     };
     Some(format!(
-        "{} the default cap {}, since maximum loads or closed services leave too little room. Add room, or state \
+        "{} the default cap {}, since maximum loads, disks or closed services leave too little room. Add room, or state \
          the less safe --at-most {} and rebalance",
         agree(bases, "base exceeds", "bases exceed"),
         caps(RulesInForce::bare_cap),
@@ -442,7 +454,7 @@ fn exposure_line(check: &CheckReport) -> Option<String> {
 }
 
 /// Decides for both monitors whether they alert.
-fn plugin_status(assessment: &Assessment<'_>, exposed: Option<String>) -> PluginStatus {
+fn plugin_status(assessment: &Assessment<'_>, alerts: &[String]) -> PluginStatus {
     let state = assessment.subject.check;
     let stopped = state.without_quorum() + state.count(BreachKind::Missing);
     let figures = format!(
@@ -456,9 +468,9 @@ fn plugin_status(assessment: &Assessment<'_>, exposed: Option<String>) -> Plugin
     lines.extend(hints.map(|hint| escaped(&hint.text)));
     let mut verdict = assessment.verdict;
     // A plugin has no `OK, BUT`, and nobody reads the text of an `OK`.
-    if let Some(warning) = exposed {
+    if !alerts.is_empty() {
         let place = if verdict.is_ok() { 0 } else { lines.len() };
-        lines.insert(place, warning);
+        lines.splice(place..place, alerts.iter().cloned());
         verdict = verdict.failing();
     }
     PluginStatus { verdict, is_critical: stopped > 0, lines, figures }
@@ -498,9 +510,16 @@ fn metrics<'a>(
     }
 
     let replicas = Gauge::new("service_replicas", "Replicas on a service.");
-    add_service_gauge(&mut metrics, replicas, check, |load| load.load);
+    add_service_gauge(&mut metrics, replicas, check, |load| Some(load.load));
     let up = Gauge::new("service_up", "1 if a service is listed and up.");
-    add_service_gauge(&mut metrics, up, check, |service| service.up.into());
+    add_service_gauge(&mut metrics, up, check, |service| Some(service.up.into()));
+    metrics.gauge(Gauge::new("nearly_full_services", "Services with less than 5% free space."));
+    metrics.sample(
+        &[],
+        assessment.review.find(Concern::NearlyFull).map_or(0, |note| note.names.len()),
+    );
+    let full = Gauge::new("service_disk_full_percent", "Used part of the disk of a service.");
+    add_service_gauge(&mut metrics, full, check, |service| service.percent_full.map(u64::from));
 
     if let Some(namespace) = live.contacted() {
         metrics.gauge(Gauge::new("running", "1 if a plan is running."));
@@ -516,16 +535,17 @@ fn metrics<'a>(
     metrics
 }
 
-/// Adds a gauge with a sample for each service.
+/// Adds a gauge with a sample for each service. An unknown value is `NaN`.
 fn add_service_gauge(
     metrics: &mut Metrics<'_>,
     gauge: Gauge,
     check: &CheckReport,
-    value: fn(&ServiceLoad) -> u64,
+    value: fn(&ServiceLoad) -> Option<u64>,
 ) {
     metrics.gauge(gauge);
     for service in check.loads() {
         let location = service.location.as_ref().map_or_default(ToString::to_string);
-        metrics.sample(&[("service", service.name()), ("location", &location)], value(service));
+        let value = value(service).map_or("NaN".to_owned(), |value| value.to_string());
+        metrics.sample(&[("service", service.name()), ("location", &location)], value);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueHint};
 use meta0::plans::{LeftOut, Omission, Progress, WithoutSteps};
-use meta0::{Base, Plan, PrefixMapping, Topology};
+use meta0::{Base, Plan, PrefixMapping, Service, Topology};
 
 use crate::args::{FormatArgs, WaveArgs, order};
 use crate::cluster::topology::{find_service, takes_replicas};
@@ -14,6 +14,8 @@ use crate::commands::plan::{
 };
 use crate::failure::Failure;
 use crate::input::Input;
+use crate::live::PLAN_AGAIN;
+use crate::notes::plan::plain_note;
 use crate::output::{Output, reject_shared_stdin};
 use crate::planning::{PLAN, PlanFiles, assumed_cluster, blocked_notes, interrupted_note};
 use crate::report::Verdict;
@@ -82,6 +84,8 @@ struct Situation {
     cluster: Option<Topology>,
     /// The same with the drains and holds of the current rules.
     closed: Option<Topology>,
+    /// The same with their sizes, and with the maximum loads of the current rules.
+    limited: Option<Topology>,
     list_notes: Vec<Note>,
 }
 
@@ -111,6 +115,10 @@ pub(super) fn run(mut args: RestUndoArgs, direction: Direction) -> Result<Verdic
     staged.notes.extend_from_slice(list_notes);
     staged.notes.extend(notes);
     staged.notes.extend(situation.receivers_note(direction, &plan));
+    for warning in situation.limited.iter().flat_map(|limited| plan.load_warnings(mapping, limited))
+    {
+        staged.notes.push(plain_note(&warning).hint(PLAN_AGAIN));
+    }
     let (command, title) = match direction {
         Direction::Rest => ("plan rest", "remaining"),
         Direction::Undo => ("plan undo", "rollback"),
@@ -150,15 +158,23 @@ impl RestUndoArgs {
     fn read(&self) -> Result<Situation, Failure> {
         let old = self.file.plan.read_plan()?;
         let states = self.file.rules.0.as_ref().and_then(|rules| rules.live.states.as_ref());
-        let list = self.services.as_ref().map(|list| list.read_topology(states)).transpose()?;
-        let (cluster, list_notes) = list.unzip();
+        let list = self.services.as_ref().map(|list| list.read_with_sizes(states)).transpose()?;
+        let (sized, list_notes) = list.unzip();
+        let cluster = sized.as_ref().map(Topology::without_sizes);
         let known = cluster.clone().or_else(|| known_services(&old));
         let file = self.file.mapping()?;
         let mapping = file.read_mapping(old.digits(), known.as_ref())?;
         reject_other_mapping(&old, file, &mapping)?;
         let mut list_notes = list_notes.unwrap_or_default();
         let Some(mut cluster) = cluster else {
-            return Ok(Situation { old, mapping, cluster: None, closed: None, list_notes });
+            return Ok(Situation {
+                old,
+                mapping,
+                cluster: None,
+                closed: None,
+                limited: None,
+                list_notes,
+            });
         };
 
         // The rules can be newer than those of this plan.
@@ -166,18 +182,27 @@ impl RestUndoArgs {
         let read = rules.read_file();
         cluster = rules.merged.located(&cluster);
         let closed = Some(rules.close(&cluster));
+        let mut limits = rules.merged.clone();
+        limits.base_size = rules.typed.base_size.or(old.base_size()).or(limits.base_size);
+        // The plan doesn't depend on the rules, so those that don't fit are no error.
+        let limited = sized.map(|sized| {
+            limits
+                .setup(&sized, mapping.clone())
+                .map_or(sized, |setup| rules.measured(setup).topology)
+        });
         if !old.progress(&mapping).is_on_the_way() {
             read?;
             cluster = rules.cap(&old, &cluster)?;
         } else if read.is_err() {
-            let text = "the rules file can't be read, so its drains were not checked";
+            let text =
+                "the rules file can't be read, so its drains and maximum loads were not checked";
             list_notes.push(Note::with_hint(
                 PLAN,
                 text,
                 "`meta0 rules --rules FILE` shows the cause",
             ));
         }
-        Ok(Situation { old, mapping, cluster: Some(cluster), closed, list_notes })
+        Ok(Situation { old, mapping, cluster: Some(cluster), closed, limited, list_notes })
     }
 
     /// Notes about options without effect, and about what happened since the `old` plan was made.
@@ -250,8 +275,9 @@ fn omission_notes(left_out: &LeftOut) -> Vec<Note> {
 
 /// A warning about replicas that go to services which should get none.
 fn closed_receivers_note(plan: &Plan, cluster: &Topology) -> Option<Note> {
-    let is_closed =
-        |name: &str| find_service(cluster, name).is_some_and(|service| !takes_replicas(service));
+    // A full disk has a warning of its own.
+    let is_shut = |service: &Service| !takes_replicas(service) && service.low_space().is_none();
+    let is_closed = |name: &str| find_service(cluster, name).is_some_and(is_shut);
     let text = receivers_text(plan, "services that are drained, held or locked", is_closed)?;
     Some(Note::with_hint(PLAN, text, CLOSED_RECEIVERS).warning())
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use clap::{Args, ValueHint};
+use meta0::plans::Transfer;
 use meta0::proof::Goal;
 use meta0::{Base, Change, Plan};
 use serde::Serialize;
@@ -12,7 +13,7 @@ use serde::Serialize;
 use crate::args::{FormatArgs, Hidden, RuleArgs, ServicesArgs};
 use crate::failure::Failure;
 use crate::input::Input;
-use crate::report::{Cell, Report, Table, Verdict, WIDE, minimum};
+use crate::report::{Cell, Report, Table, Verdict, WIDE, minimum, transfer_text};
 use crate::text::words::{agree, first_n, if_any, natural_key, plural};
 
 const HELP: &str = "\
@@ -33,7 +34,7 @@ pub(crate) struct ShowArgs {
     _services: Hidden<ServicesArgs>,
 
     #[command(flatten)]
-    _rules: Hidden<RuleArgs>,
+    rules: Hidden<RuleArgs>,
 
     #[command(flatten)]
     report: FormatArgs,
@@ -52,6 +53,8 @@ const MORE: &str = " (--all shows them)";
 struct Json<'a, S> {
     plan: S,
     services: &'a [Transfers<'a>],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    transfer: Option<Transfer>,
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<&'a [WaveChange<'a>]>,
 }
@@ -78,7 +81,14 @@ pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
     let changes = args.all.then(|| changes(&plan));
 
     let limit = if args.all { usize::MAX } else { SHOWN };
-    let mut text = overview(&plan, limit);
+    let base_size =
+        args.rules.0.as_ref().and_then(|rules| rules.typed.base_size).or(plan.base_size());
+    let transfer = base_size.and_then(|size| plan.transfer(size, None));
+    let data = base_size.zip(transfer.as_ref());
+    let data = data.map_or_default(|(size, transfer)| {
+        format!("{}; a base has {size}", transfer_text(transfer))
+    });
+    let mut text = overview(&plan, &data, limit);
     if !plan.is_empty() {
         let max_services = if args.all { usize::MAX } else { WIDE };
         text += &service_table(&services, max_services);
@@ -87,7 +97,8 @@ pub(super) fn run(args: &ShowArgs) -> Result<Verdict, Failure> {
         }
     }
 
-    let json = Json { plan: plan.summary(), services: &services, changes: changes.as_deref() };
+    let json =
+        Json { plan: plan.summary(), services: &services, transfer, changes: changes.as_deref() };
     Report::new("plan show", Verdict::DONE, text).print(&json, args.report.format, false)
 }
 
@@ -148,8 +159,8 @@ struct Overview {
     limit: usize,
 }
 
-/// The size and the claim of a plan, and then its settings and its waves.
-fn overview(plan: &Plan, limit: usize) -> String {
+/// The size and the claim of a plan, and then its settings and its waves. `data` is the line about its bytes.
+fn overview(plan: &Plan, data: &str, limit: usize) -> String {
     let claim = match minimum(plan) {
         Some(minimum) => format!("claim: {minimum}"),
         None => "no claim about the minimum number of moves".to_owned(),
@@ -176,6 +187,7 @@ fn overview(plan: &Plan, limit: usize) -> String {
         overview.add("", "as whole numbers with the proportions of the given weights");
     }
     overview.add_special_changes(plan);
+    overview.add("moves", data);
     overview.add_waves(plan);
     format!("{plan}\n{claim}\n\n{}", overview.lines.concat())
 }

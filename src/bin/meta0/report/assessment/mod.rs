@@ -21,6 +21,7 @@ use crate::notes::plan::{drawback_note, plain_note};
 use crate::notes::services::SINGLE_DOMAIN;
 use crate::report::cluster::{ClusterView, Details, Snapshot, Tables};
 use crate::report::copies::Copies;
+use crate::report::data::Data;
 use crate::report::facts::Facts;
 use crate::report::outage::Outage;
 use crate::report::problems::Problems;
@@ -137,7 +138,8 @@ impl<'a> Assessment<'a> {
         let room_line = self.room_line();
         let head = self.head(&findings).into_text()
             + self.gain_line().as_deref().unwrap_or_default()
-            + room_line.as_deref().unwrap_or_default();
+            + room_line.as_deref().unwrap_or_default()
+            + self.dip_line().as_deref().unwrap_or_default();
         let mut report = Report::new(self.command, verdict, head);
         let facts = Facts {
             review: self.review,
@@ -147,6 +149,7 @@ impl<'a> Assessment<'a> {
             drained: &self.drains().matched,
             held_bases: self.held_bases(),
             copies: self.copies,
+            data: &self.data(),
             space: self.subject.sized_space().filter(|_| room_line.is_none()),
         };
         report.facts = facts.all();
@@ -159,9 +162,27 @@ impl<'a> Assessment<'a> {
         report.notes(findings).warnings(self.warnings).detail(Detail::by_option(all))
     }
 
+    pub(crate) fn data(&self) -> Data {
+        let Review { plan, topology, .. } = self.review;
+        if self.command == "bootstrap" {
+            return Data::of_cluster(topology);
+        }
+        let (mapping, _) = self.before.unwrap_or(self.subject).placement;
+        Data::new(plan, (mapping, topology))
+    }
+
     /// The room for data, if it belongs in the first lines. A check changes nothing.
     pub(crate) fn room_line(&self) -> Option<String> {
         if self.is_check() { None } else { self.subject.room_since(self.before)?.line() }
+    }
+
+    /// The line about a lack of room between the waves. With the figures of the disks, these say more.
+    fn dip_line(&self) -> Option<String> {
+        let (mapping, topology) =
+            self.before.filter(|before| before.sized_space().is_some())?.placement;
+        let lowest = self.review.plan.lowest_space(mapping, topology)?;
+        let has_figures = self.data().fullest_disk.is_some_and(|disks| disks.is_exact);
+        (!has_figures).then(|| format!("between the waves: {}\n", lowest.room_since(None)))
     }
 
     /// The keys of the JSON.
@@ -193,6 +214,7 @@ impl<'a> Assessment<'a> {
             space_after: self.subject.space().filter(|_| is_new),
             plan: self.plan().map(|plan| PlanCounts::with_bound(plan, self.bound)),
             copies: self.copies,
+            data: self.data(),
             review: ReviewKeys::new(self.review),
             stale_meta0: self.stale_meta0,
             down_meta0: self.down_meta0,
@@ -286,6 +308,9 @@ impl<'a> Assessment<'a> {
                 let option = quoted_option("--weight", &format!("{}=N", drawback.names[0]));
                 note.hint(rule_args.storing_hint("--services FILE", "the sizes"))
                     .hint(format!("or give the size as an option: {option}"))
+            }
+            Concern::Overfill if review.topology.weight_unit().is_none() => {
+                note.hint(rule_args.storing_hint("--services FILE", "the sizes of the disks"))
             }
             Concern::Refill => note.hint(
                 rule_args.storing_hint(&repeated_option("--drain", &drawback.names), "the drain"),
@@ -475,6 +500,8 @@ struct Json<'a> {
     plan: Option<PlanCounts>,
     #[serde(flatten)]
     copies: Option<Copies>,
+    #[serde(flatten)]
+    data: Data,
     #[serde(flatten)]
     review: ReviewKeys<'a>,
     #[serde(skip_serializing_if = "<[String]>::is_empty")]

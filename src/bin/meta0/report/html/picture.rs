@@ -7,7 +7,7 @@ use askama::Template;
 use meta0::parts::ServiceIndex;
 use meta0::questions::{Harm, WorstOptions};
 use meta0::reports::{Band, DomainLoad, ServiceLoad};
-use meta0::{CheckReport, Level};
+use meta0::{CheckReport, Level, Service};
 
 use crate::input::Placement;
 use crate::report::html::label::{Font, MARGIN};
@@ -15,7 +15,7 @@ use crate::report::html::layout::{Block, Cells, Content, Position, Scale, blocks
 use crate::text::words::{agree, plural, service_label};
 
 /// The classes of the colours, and their meanings.
-const LEGEND: [(&str, &str); 12] = [
+const LEGEND: [(&str, &str); 14] = [
     ("less3", "over 33% too few"),
     ("less2", "over 10% too few"),
     ("less1", "slightly too few"),
@@ -28,6 +28,8 @@ const LEGEND: [(&str, &str); 12] = [
     ("unjudged", "up, without a band"),
     ("down", "down or unknown"),
     ("fair stops", "its loss stops bases"),
+    ("used", "bar: used part of the disk"),
+    ("filled", "bar: over 95% used"),
 ];
 
 /// The classes and the meanings of the colours that some pictures have.
@@ -38,6 +40,7 @@ pub(super) fn legend<'a>(
     let mut used = BTreeSet::new();
     while let Some(shape) = shapes.pop() {
         used.extend(shape.class.split(' '));
+        used.extend(shape.gauge.as_ref().map(|gauge| gauge.class));
         shapes.extend(&shape.parts);
     }
     // The sample of a mark needs a colour too, so the last class is the one that is explained.
@@ -83,7 +86,17 @@ pub(crate) struct Shape {
     pub(crate) width: u32,
     pub(crate) height: u32,
     lines: Vec<Line>,
+    gauge: Option<Gauge>,
     parts: Vec<Shape>,
+}
+
+/// The bar at the bottom of a service, which shows how full its disk is.
+#[derive(Debug)]
+struct Gauge {
+    class: &'static str,
+    x: u32,
+    bottom: u32,
+    width: u32,
 }
 
 #[derive(Debug)]
@@ -125,8 +138,20 @@ impl Shape {
             .iter()
             .map(|part| Self::new(part, marks, scale, depth + 1, position))
             .collect();
+        let gauge = Gauge::new(block, position);
         let class = css_class(block, marks, depth);
-        Self { class, title: title(block, marks.effects), x, y, width, height, lines, parts }
+        Self { class, title: title(block, marks.effects), x, y, width, height, lines, gauge, parts }
+    }
+}
+
+impl Gauge {
+    /// `None` for a domain, and if it isn't known how full the disk is.
+    fn new(block: &Block<'_>, Position { x, y }: Position) -> Option<Self> {
+        let Content::Service(load) = block.content else { return None };
+        let percent = load.percent_full?;
+        let class = if percent > u32::from(100 - Service::LOW_SPACE) { "filled" } else { "used" };
+        let width = (block.width * percent.min(100)).div_ceil(100);
+        Some(Self { class, x, bottom: y + block.height, width })
     }
 }
 
@@ -282,7 +307,8 @@ fn domain_title(domain: &DomainLoad, load: u64) -> String {
 
 fn service_title(load: &ServiceLoad) -> String {
     let name = load.name();
-    let holds = holds_text(load.load, "base", load.band);
+    let full = load.percent_full.map_or_default(|percent| format!("; its disk is {percent}% full"));
+    let holds = holds_text(load.load, "base", load.band) + &full;
     match &load.location {
         Some(location) if load.up => format!("{name} at {location} {holds}"),
         Some(location) => format!("{name} at {location} is down and {holds}"),

@@ -19,7 +19,8 @@ use crate::live::running::{
 };
 use crate::live::stale::{down_meta0_note, empty_list_note, is_about_empty_list, stale_meta0_note};
 use crate::live::{
-    Namespace, Proxy, leftover_notes, newer_clause, only_file_hints, rounded, stuck_notes,
+    Namespace, PLAN_AGAIN, Proxy, leftover_notes, newer_clause, only_file_hints, rounded,
+    stuck_notes,
 };
 use crate::output::{is_quiet, print_text, print_with};
 use crate::report::{Report, Verdict};
@@ -185,6 +186,7 @@ impl Reporter<'_> {
             notes.extend(self.risk_note(preview, risk, text));
         }
         notes.extend(conf_note(self.namespace));
+        notes.extend(preview.lacks_statistics.then(no_statistics_note));
         if !self.has_sites {
             let unchecked = if self.args.allow_changed { ", and no cap is checked" } else { "" };
             let text = format!(
@@ -221,6 +223,7 @@ impl Reporter<'_> {
                 .warning(),
             Risk::Foreign => Note::with_hint(risk.name(), text, NEW_PLAN),
             Risk::ClosedReceivers => Note::with_hint(risk.name(), text, CLOSED_RECEIVERS).warning(),
+            Risk::FullReceivers => Note::with_hint(risk.name(), text, PLAN_AGAIN).warning(),
             Risk::Hanging => {
                 let hint = "kill such a service, or make the conscience list it as down";
                 Note::with_hint(risk.name(), text, hint)
@@ -336,6 +339,7 @@ impl Reporter<'_> {
             .notes(problems)
             .notes(under_replicated_note(report))
             .notes(down_proxies_note(self.namespace, &report.down_proxies))
+            .notes((report.lacks_statistics && !preview.lacks_statistics).then(no_statistics_note))
             .notes(leftover_notes(report));
         result.earlier_notes = self.risks(preview);
         result.insists = true;
@@ -410,4 +414,11 @@ fn failure_note(cause: &str, preview: &Preview) -> Note {
 
 fn nothing_changed(reason: impl Display) -> Failure {
     Failure::new(format!("{reason}. Nothing was changed"))
+}
+
+fn no_statistics_note() -> Note {
+    Note::new(
+        "space",
+        "the conscience gives no statistics, so the run can't see a nearly full disk",
+    )
 }

@@ -105,8 +105,8 @@ pub(crate) fn run(mut args: CompareArgs) -> Result<Verdict, Failure> {
     let has_same_list = from.merged.weight_from == to.merged.weight_from;
     let mut old_cluster =
         if has_same_list { cluster.clone() } else { args.input.cluster.read(&from)? };
-    let old = from.setup(&mut old_cluster, mapping.clone(), args.input.confirm)?;
-    let new = to.setup(&mut cluster, mapping, args.input.confirm)?;
+    let old = to.measured(from.setup(&mut old_cluster, mapping.clone(), args.input.confirm)?);
+    let new = to.measured(to.setup(&mut cluster, mapping, args.input.confirm)?);
     let mapping = &new.mapping;
     let review = &args.input.rebalance(&new)?;
 

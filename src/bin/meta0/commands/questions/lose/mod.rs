@@ -24,8 +24,8 @@ use crate::failure::advice::Wording;
 use crate::input::Placement;
 use crate::output::reject_overwrites;
 use crate::report::{
-    ClusterView, Copies, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot, Verdict,
-    Worst, loss_title, outlive_hint, survived_losses,
+    ClusterView, Copies, Data, Fact, Medium, PlanCounts, Report, ReviewKeys, Section, Snapshot,
+    Verdict, Worst, loss_title, outlive_hint, survived_losses,
 };
 use crate::text::note::{Hint, Note};
 use crate::text::selection::Detail;
@@ -105,6 +105,8 @@ struct Json<'a> {
     plan: Option<PlanCounts>,
     #[serde(flatten)]
     copies: Option<Copies>,
+    #[serde(flatten)]
+    data: Option<Data>,
     #[serde(skip_serializing_if = "Option::is_none")]
     repair: Option<review::Verdict>,
     #[serde(flatten)]

@@ -25,9 +25,11 @@ impl LoseArgs {
         let repaired = &repair.safety.check_after;
         let survived = survived_losses(repaired, topology);
         let mut repair_facts = vec![Fact::new("repaired", format!("survives {survived}"))];
+        let mut subject = Snapshot::new("after the repair", repaired, (&repair.after, topology));
+        subject.sizes = &repair.topology;
         let assessment = Assessment {
             before: Some(Snapshot::new("before", &loss.before, (mapping, topology))),
-            subject: Snapshot::new("after the repair", repaired, (&repair.after, topology)),
+            subject,
             ..Assessment::of_plan("lose", repair, mapping, &self.input.rules)
         };
         repair_facts.extend(Fact::list("traffic", assessment.copies.filter(Copies::are_any)));
@@ -44,6 +46,7 @@ impl LoseArgs {
             loss: Some(&repaired_loss),
             plan: Some(PlanCounts::new(&repair.plan)),
             copies: assessment.copies,
+            data: Some(assessment.data()),
             repair: Some(repair.verdict),
             review: Some(ReviewKeys::new(repair)),
             restart: None,
@@ -68,6 +71,7 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
     if let Some(line) = repair.plan_line() {
         report.head = format!("{}repair: {line}\n", report.head);
     }
+    report.head.extend(fit_line(repair));
     report.head.extend(repair.room_line().map(|line| format!("after the repair: {line}")));
 
     let mut repair_report = repair.report(all);
@@ -106,4 +110,25 @@ fn add_repair<'a>(report: &mut Report<'a>, repair: &Assessment<'a>, command: Str
             details.tables = Tables::None;
         }
     }
+}
+
+/// Whether the repair fits on the disks, if their free space is known.
+fn fit_line(repair: &Assessment<'_>) -> Option<String> {
+    let review = repair.review;
+    let disks = repair.data().fullest_disk?;
+    let shortfall = review.plan.shortfall().and_then(|shortfall| shortfall.unsatisfiable.as_ref());
+    if shortfall.is_some_and(|proof| proof.lacks_space) {
+        return Some("the whole repair doesn't fit on the disks\n".to_owned());
+    }
+    let (verb, bound) = match (review.find(Concern::Overfill), disks.is_exact) {
+        _ if review.plan.is_empty() => return None,
+        (None, true) => ("fits", ""),
+        (None, false) => ("fits", "at most "),
+        (Some(_), true) => ("doesn't fit", ""),
+        (Some(_), false) => ("may not fit", "up to "),
+    };
+    Some(format!(
+        "the repair {verb} on the disks: the fullest gets {bound}{}% full\n",
+        disks.worst.percent
+    ))
 }
