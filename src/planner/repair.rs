@@ -19,6 +19,7 @@ use super::survey::Broken;
 use super::task::{LackOfRoom, Presets, Task};
 use crate::cluster::{Base, Level, Topology};
 use crate::mapping::{PrefixMapping, distinct};
+use crate::placement::room::Room;
 use crate::placement::{ShortBases, Unsatisfiable};
 use crate::proof::{Goal, Role};
 
@@ -51,8 +52,8 @@ impl<'a> Task<'a> {
             && self.survey().broken.iter().any(lacks_one)
     }
 
-    /// The task of the repair. `None` if no replica is missing. If the caps are the obstacle, some replica has to be down,
-    /// and to have room once the wishes wait.
+    /// The task of the repair. `None` if no replica is missing. If the caps are the obstacle, some replica has to have
+    /// room once the wishes wait. Unless they are the cause, it also has to be down.
     pub(crate) fn repair(
         mapping: &'a PrefixMapping,
         topology: &'a Topology,
@@ -71,8 +72,12 @@ impl<'a> Task<'a> {
             goal = goal.clone().with_rules(goal.rules().with_replicas(longest).ok()?);
         }
 
-        // If the caps of sites or racks don't fit even without the wishes, whole domains are away. They may return.
         let rules = goal.rules();
+        let capacity = Room::new(topology, rules).total();
+        if lacks_domains && has_all_that_fit(mapping, topology, &goal, capacity) {
+            return None;
+        }
+        // If the caps of sites or racks don't fit even without the wishes, whole domains are away. They may return.
         let has_wide_caps =
             rules.most_in(Level::Rack) < rules.replicas() || !topology.named_caps().is_empty();
         if lacks_domains && has_wide_caps {
@@ -80,7 +85,7 @@ impl<'a> Task<'a> {
         }
 
         let mut probe = Self::probe(mapping, topology, &goal)?;
-        if lacks_domains && !probe.replaces_down() {
+        if lacks_domains && capacity < rules.replicas().into() && !probe.replaces_down() {
             return None;
         }
         let mut filled = probe.fill_in_turns();
@@ -157,16 +162,19 @@ impl<'a> Task<'a> {
         let added = fill_gaps(&mut solver, living) + fill_gaps(&mut solver, dead);
         // To place a base that the mapping lacks is no repair.
         fill_gaps(&mut solver, missing);
-        gaps.retain(|_, gap| gap.is_stuck || gap.open > 0);
 
         let mut filled = Filled { short: ShortBases::NONE, added, idle: Vec::new() };
         for (base, gap) in gaps {
             let base = self.mapping.digits().base(base as usize)?;
-            filled.short.0.insert(base.number(), gap.replicas.try_into().ok()?);
+            let is_short = gap.is_stuck || gap.open > 0;
+            if is_short {
+                filled.short.0.insert(base.number(), gap.replicas.try_into().ok()?);
+            }
             let counts = self.counts(base.index());
             let is_changed = solver.bases.moves(base.index()) > 0
                 || solver.bases.lost(base.index()).next().is_some();
-            if counts.all > 0 && 2 * counts.up <= counts.all && !is_changed {
+            let stays_stopped = counts.up == 0 || (is_short && 2 * counts.up <= counts.all);
+            if counts.all > 0 && stays_stopped && !is_changed {
                 filled.idle.push(base);
             }
         }
@@ -198,6 +206,26 @@ impl<'a> Task<'a> {
             }
         }
     }
+}
+
+/// Whether each base of a rebalance has as many replicas on available services as the caps allow. That saves the
+/// flow, as after the loss of one of three hosts. Held replicas can exceed the caps, so they leave it open.
+fn has_all_that_fit(
+    mapping: &PrefixMapping,
+    topology: &Topology,
+    goal: &Goal,
+    capacity: u64,
+) -> bool {
+    if !matches!(goal, Goal::Rebalance(options) if options.hold.is_empty()) {
+        return false;
+    }
+    let (mapping, places) = mapping.located(topology);
+    let is_available =
+        |&place| topology.index_at(place).is_some_and(|at| topology.at(at).is_available());
+    let available: Vec<_> = places.iter().map(is_available).collect();
+    mapping
+        .rows()
+        .all(|row| distinct(row).filter(|name| available[name.index()]).count() as u64 >= capacity)
 }
 
 /// The replicas of a base during the flow.

@@ -337,6 +337,7 @@ fn a_second_rebalance_moves_nothing_and_a_check_accepts_the_result() {
             return;
         }
         let after = mapping.apply(plan).unwrap();
+        let has_waited = !options.get_drain().is_empty() && plan.drained().next().is_none();
         let second = match after.rebalance(topology, options) {
             Ok(second) => second,
             Err(RebalanceError::Unsatisfiable(proof)) if judge::lacks_room(plan) => {
@@ -345,10 +346,15 @@ fn a_second_rebalance_moves_nothing_and_a_check_accepts_the_result() {
                 let is_repaired = plan.shortfall().unwrap().without_room.is_empty();
                 return assert!(is_repaired || proof.max_load.is_none());
             }
+            // See the known gap in `repairs`.
+            Err(RebalanceError::Unsatisfiable(_)) if has_waited => {
+                refused += 1;
+                let replicas = usize::from(options.get_rules().replicas());
+                return assert_eq!(case.up(&after), case.most_up(replicas));
+            }
             Err(error) => panic!("{error}"),
         };
         // A drain that has waited for the repair can begin.
-        let has_waited = !options.get_drain().is_empty() && plan.drained().next().is_none();
         drains += u32::from(has_waited && !second.is_empty());
         assert!(second.is_empty() || has_waited, "{second}");
 
@@ -406,7 +412,7 @@ fn a_check_fails_exactly_if_a_rebalance_lowers_the_excess() {
 
 #[test]
 fn a_series_ends_like_its_complete_plan() {
-    let mut stalled = 0;
+    let (mut stalled, mut longer) = (0, 0);
     for_all_plans(5_000, |case, plan| {
         let Squeeze { mapping, topology, options, .. } = case;
         if case.operation != Operation::Rebalance || judge::lacks_room(plan) {
@@ -434,8 +440,14 @@ fn a_series_ends_like_its_complete_plan() {
         };
         assert_eq!(rate(&end), rate(&mapping.apply(plan).unwrap()));
         // With a hold, a mapping on the way can be balanced by the held loads alone.
-        assert!(moves == plan.moves() || (moves < plan.moves() && !options.get_hold().is_empty()));
+        let has_hold = !options.get_hold().is_empty();
+        assert!(moves >= plan.moves() || has_hold);
+        // See the known gap in `repairs`.
+        let has_closed = topology.services().iter().any(domains::is_closed);
+        assert!(moves <= plan.moves() || (has_hold && has_closed));
+        longer += u32::from(moves > plan.moves());
     });
+    figures::quality("longer, with holds and closed services", longer);
     figures::quality("stalled", stalled);
 }
 

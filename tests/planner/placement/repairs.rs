@@ -165,3 +165,70 @@ fn known_gap_a_hold_lets_a_drain_go_before_the_repair_of_a_short_base() {
     let after = before.apply(&before.rebalance(&cluster, &options).unwrap()).unwrap();
     assert_eq!(after, filled(1, &["a", "b", "d"], "0: a b"));
 }
+
+#[test]
+fn a_drain_that_the_caps_rule_out_delays_no_repair_of_a_short_base() {
+    let cluster = topology("a=h1.v b=h2.v c=h3.v");
+    let rules = meta0::Rules::new(3).unwrap().min_dist(meta0::MinDist::HOST);
+    let before = filled(1, &["a", "b", "c"], "0: a c");
+    let plan = before.rebalance(&cluster, &RebalanceOptions::new(rules).drain(["c"])).unwrap();
+    assert_eq!(before.apply(&plan).unwrap(), filled(1, &["a", "b", "c"], ""));
+}
+
+#[test]
+fn a_repair_takes_no_peer_from_a_dead_base_that_gets_no_replica() {
+    let cluster = topology("a=h1.v<1 b=h2.v!down");
+    let before = filled(1, &["x"], "0: b x");
+    let options = RebalanceOptions::new(meta0::Rules::new(1).unwrap()).hold(["b"]);
+    let plan = before.rebalance(&cluster, &options.dead(meta0::DeadBases::Recreate)).unwrap();
+    assert!(plan.changes().all(|change| change.base.index() > 0), "{plan:?}");
+    assert_eq!(plan.moves(), 1);
+}
+
+/// The first plan repairs all bases, and the drain waits. The second one is an error, and not empty.
+#[test]
+fn known_gap_a_drain_that_does_not_fit_is_refused_after_the_repair() {
+    let cluster = topology(
+        "a00=s0.r0.h0.v0 a01=s0.r1.h1.v1 a02=s0.r0.h2.v2<8 a10=s1.r0.h0.v0 a11=s1.r1.h1.v1!locked a12=s1.r0.h2.v2!locked",
+    );
+    let before = crate::notation::mapping(
+        1,
+        "0: a02 a11 a12 | 1: a02 a10 | 2: a10 a11 a12 | 3: a02 a10 a11 | 4: a01 a11 | 5: a01 a02 a12 | 6: a00 a11 a12 | \
+         7: a00 a01 a12 | 8: a01 a10 a12 | 9: a00 a01 a10 | A: a10 a11 | B: a00 a01 | C: a00 a10 a12 | D: a00 a01 a11 | \
+         E: a01 a02 a10 | F: a00 a10 a11",
+    );
+    let options =
+        RebalanceOptions::new(meta0::Rules::new(3).unwrap()).tolerance("10%".parse().unwrap());
+    let options = options.drain(["a10"]).hold(["a12", "a01"]);
+    let after = before.apply(&before.rebalance(&cluster, &options).unwrap()).unwrap();
+    assert!(after.iter().all(|(_, row)| row.len() == 3));
+    assert!(after.managed_bases("a10").next().is_some());
+    assert!(after.rebalance(&cluster, &options).is_err());
+}
+
+#[test]
+fn known_gap_a_series_with_holds_and_closed_services_can_take_more_moves() {
+    let cluster = topology(
+        "a00=s.r0.h0.v0!locked a01=s.r0.h0.v1 a02=s.r0.h1.v2!locked a03=s.r0.h1.v3 a04=s.r0.h2.v4 a10=s.r1.h0.v0 \
+         a11=s.r1.h0.v1 a12=s.r1.h1.v2 a13=s.r1.h1.v3!locked a14=s.r1.h2.v4!locked a20=s.r2.h0.v0!locked \
+         a21=s.r2.h0.v1 a22=s.r2.h1.v2",
+    );
+    let mut mapping = crate::notation::mapping(
+        1,
+        "0: a03 a04 a11 a13 a20 | 1: a00 a10 a13 a14 | 2: a00 a02 a12 a13 a14 | 3: a00 a04 a14 a21 a22 | \
+         4: a10 a11 a12 a13 a14 | 5: a00 a12 a14 a20 a22 | 6: a02 a03 a10 a14 a21 | 7: a01 a04 a11 a13 a14 | \
+         8: a00 a10 a12 a21 a22 | 9: a01 a02 a04 a10 a21 | A: a02 a03 a04 a10 a12 | B: a01 a04 a11 a21 | \
+         C: a03 a04 a10 a22 | D: a02 a12 a13 a21 | E: a00 a10 a14 a20 | F: a00 a10 a13 a14 a22",
+    );
+    let options = RebalanceOptions::new(meta0::Rules::new(5).unwrap()).drain(["a01"]);
+    let options = options.hold(["a00", "a11", "a12", "a10", "a14", "a03", "a20"]);
+    let complete = mapping.rebalance(&cluster, &options).unwrap().moves();
+    let mut moves = 0;
+    while let part = mapping.rebalance(&cluster, &options.clone().max_moves(6)).unwrap()
+        && !part.is_empty()
+    {
+        moves += part.moves();
+        mapping = mapping.apply(&part).unwrap();
+    }
+    assert!(moves > complete, "{moves} for {complete}");
+}
