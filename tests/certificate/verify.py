@@ -345,7 +345,8 @@ def verify(services, mapping, plan):  # The three lines on a plan that is what i
     needed = ALWAYS | GOAL if plan["command"] in ("rebalance", "decommission") else ALWAYS
     require(needed <= {*plan} <= needed | MAYBE[plan["command"]] | {"renamed", "starting_empty", "steps", "namespace", "base_size"}
             and {*plan.get("starting_empty", ())} <= {it["base"] for wave in plan["waves"] for it in
-            wave} and plan["format"] == "meta0-plan/1" and plan["digits"] in range(5),
+            wave} and plan["format"] == "meta0-plan/1" and plan["digits"] in range(5)
+            and 2 * plan.get("degradation", 0) < plan.get("replicas", 1),
             "the plan is malformed", ValueError)
     before = read_mapping(read(mapping), plan, ids)
     require(digest(before, plan["digits"]) == plan["digest"], "the plan is for another mapping")
