@@ -99,6 +99,8 @@ fn each_way_outlives_the_loss_and_the_cheapest_comes_first() {
 /// A base whose quorum no plan can restore stays as it is, and survives no loss.
 fn keeps_stuck_base(way: &Way, Instance { topology, mapping, .. }: &Instance) -> bool {
     let after = mapping.apply(&way.outlook().plan).unwrap();
+    // The result of a plan has addresses in place of IDs.
+    let mapping = mapping.resolve(topology);
     let stuck = mapping.stuck_bases(topology);
     stuck.iter().any(|&base| after.services_of(base).eq(mapping.services_of(base)))
 }
