@@ -68,7 +68,11 @@ impl Service {
     }
 
     /// The smaller of the stated maximum load and the limit of the disk.
+    #[inline]
     pub(crate) fn maximum(&self) -> Option<NonZeroU32> {
+        if self.disk_limit.is_none() {
+            return self.max_load;
+        }
         self.max_load.into_iter().chain(self.disk_limit()).min()
     }
 

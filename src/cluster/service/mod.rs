@@ -417,6 +417,7 @@ impl Service {
     }
 
     /// The smaller of a load and the highest one that a plan may leave.
+    #[inline]
     pub(crate) fn limit(&self, load: u64) -> u64 {
         let load = self.closed_at.map_or(load, |closed_at| load.min(closed_at.into()));
         self.maximum().map_or(load, |maximum| load.min(maximum.get().into()))
