@@ -73,7 +73,12 @@ impl Case<'_> {
             );
         };
 
-        let (predicate, text) = if proof.lacks_space {
+        let (predicate, text) = if proof.lacks_space && self.has_stated_max_loads() {
+            (
+                "can't be repaired under the maximum loads and the limits of the disks",
+                "the maximum loads and the disks leave room only to replace the replicas that are down",
+            )
+        } else if proof.lacks_space {
             (
                 "can't be repaired within the free space of the disks",
                 "the disks have space only to replace the replicas that are down",
